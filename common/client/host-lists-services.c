@@ -50,7 +50,7 @@ static struct candidate candidate_of(struct json_object *row)
 	return (struct candidate){
 		.row = row,
 		.is_trouble = calls_need_attention(&stats),
-		.is_failing = calls_are_failing(&stats),
+		.is_failing = calls_are_failing(&stats, false),
 		.load = stats.recent_calls + stats.pending + service_stats_backlog(&stats),
 		.idle_ms = stats.idle_ms,
 		.size = size_of(row),

@@ -241,8 +241,8 @@ static bool is_quiet(const struct service_stats *growth)
 {
 	static const struct service_stats none;
 
-	return !memcmp(growth, &none, offsetof(struct service_stats, idle_ms)) &&
-	       !calls_are_failing(growth);
+	return !memcmp(growth, &none, offsetof(struct service_stats, server_failures)) &&
+	       !calls_are_failing(growth, true);
 }
 
 /* Most services of a large ring are quiet, and share one description. */

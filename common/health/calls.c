@@ -9,7 +9,7 @@
 #define SLOW_P99_US	1000000
 #define STALLED_MS	900	/* two samples that are a second apart, with some jitter */
 
-/* A run of failures counts for so many times its own length, and at most for RUN_MAX_MS. */
+/* A run of failures is current for so many times its own length, and at most for RUN_MAX_MS. */
 #define RUN_FACTOR	4
 #define RUN_MAX_MS	600000
 
@@ -28,21 +28,30 @@ static bool is_after_last_success(const struct service_stats *stats, __u64 faile
 	return failed_ms && (!stats->succeeded_ms || failed_ms < stats->succeeded_ms);
 }
 
-/*
- * A rarely called service never has enough recent calls. Its run of failures counts until the next
- * call is long overdue. So the state is steady at any rate, and ends soon after busy callers stop.
- */
-static bool always_fails(const struct service_stats *stats)
+/* A rarely called service never has enough recent calls, but it can have a run of failures. */
+static bool has_run(const struct service_stats *stats)
+{
+	return is_after_last_success(stats, stats->failed_ms[DMRING_FAILURES_KEPT - 1]);
+}
+
+/* This ends soon after busy callers stop, so that a retired name is no problem for long. */
+static bool fails_now(const struct service_stats *stats)
 {
 	__u64 last = stats->failed_ms[0], first = stats->failed_ms[DMRING_FAILURES_KEPT - 1];
 
-	return is_after_last_success(stats, first) &&
-	       last <= MIN(RUN_FACTOR * (first - last), RUN_MAX_MS);
+	return mostly_fails(stats) ||
+	       (has_run(stats) && last <= MIN(RUN_FACTOR * (first - last), RUN_MAX_MS));
 }
 
-bool calls_are_failing(const struct service_stats *stats)
+/* Only a success shows that a server has recovered, however long the next call takes to come. */
+static bool has_not_recovered(const struct service_stats *stats)
 {
-	return mostly_fails(stats) || always_fails(stats);
+	return stats->server_failures >= LEAST_FAILURES && (has_run(stats) || !stats->succeeded_ms);
+}
+
+bool calls_are_failing(const struct service_stats *stats, bool has_server)
+{
+	return fails_now(stats) || (has_server && has_not_recovered(stats));
 }
 
 bool calls_need_attention(const struct service_stats *stats)
@@ -58,7 +67,7 @@ bool calls_are_recent(const struct service_stats *stats)
 {
 	return stats->idle_ms < SERVICE_RECENT_MS || stats->pending ||
 	       service_stats_backlog(stats) || stats->jobs_unknown_recent ||
-	       calls_are_failing(stats);
+	       fails_now(stats);
 }
 
 static __u64 failures_of(const struct service_stats *growth)
@@ -100,11 +109,11 @@ static bool is_slow(const struct recent_calls *calls)
 	       service_stats_percentile_us(&calls->stats, 99) >= SLOW_P99_US;
 }
 
-static enum call_state state_of(const struct recent_calls *calls)
+static enum call_state state_of(const struct recent_calls *calls, bool has_server)
 {
 	const struct service_stats *stats = &calls->stats;
 
-	if (calls_are_failing(stats))
+	if (calls_are_failing(stats, has_server))
 		return CALLS_FAILING;
 	if (is_stuck(calls))
 		return CALLS_STUCK;
@@ -115,13 +124,21 @@ static enum call_state state_of(const struct recent_calls *calls)
 	return service_stats_requests(stats) || has_open_requests(stats) ? CALLS_OK : CALLS_IDLE;
 }
 
-enum call_state calls_state(struct json_object *calls)
+enum call_state calls_state(struct json_object *calls, bool has_server)
 {
+	const char *name = has_server ? "" : field_text(calls, "state_without_server");
 	enum call_state state = CALLS_FAILING;
 
-	while (state < CALLS_IDLE && strcmp(call_state_names[state], field_text(calls, "state")))
+	if (!*name)
+		name = field_text(calls, "state");
+	while (state < CALLS_IDLE && strcmp(call_state_names[state], name))
 		state++;
 	return state;
+}
+
+bool calls_fail(struct json_object *calls, bool has_server)
+{
+	return calls_state(calls, has_server) == CALLS_FAILING;
 }
 
 /* Adds each kind of error, and the name of the most frequent kind. */
@@ -150,23 +167,26 @@ static void describe_errors(struct json_object *o, const struct service_stats *s
 /* A failing service shows the figures by which it was judged. */
 static void describe_failures(struct json_object *o, const struct service_stats *stats)
 {
-	bool is_judged = mostly_fails(stats);
+	bool is_judged = mostly_fails(stats), is_failing = calls_are_failing(stats, true);
 
 	field_set_number(o, "calls", is_judged ? stats->recent_calls : service_stats_ended(stats));
 	field_set_number(o, "failures",
 			 is_judged ? stats->recent_failures : service_stats_failures(stats));
 	field_set_number(o, "recent_failures", stats->recent_failures);
-	field_set_flag(o, "failing", calls_are_failing(stats));
-	if (!is_judged && always_fails(stats))
+	field_set_flag(o, "failing", is_failing);
+	if (is_failing && !is_judged)
 		field_set_number(o, "failed_ms", stats->failed_ms[0]);
 }
 
 struct json_object *calls_describe(const struct recent_calls *calls)
 {
 	const struct service_stats *stats = &calls->stats;
+	enum call_state state = state_of(calls, true), without_server = state_of(calls, false);
 	struct json_object *o = json_object_new_object();
 
-	field_set_text(o, "state", call_state_names[state_of(calls)]);
+	field_set_text(o, "state", call_state_names[state]);
+	if (without_server != state)
+		field_set_text(o, "state_without_server", call_state_names[without_server]);
 	field_set_flag(o, "slow", is_slow(calls));
 	describe_failures(o, stats);
 	describe_errors(o, stats);

@@ -133,6 +133,9 @@ static inline bool name_is_control(const char *ring)
 /* Like ringd_request() for "show". -EINPROGRESS: the response has not arrived yet. */
 typedef int (*health_ringd_fn)(const char *ring, struct json_object **response, char **why);
 
+/* Are all its links up? @ring is an entry, or as in "ringctl -j ring show", or NULL. */
+bool health_ring_is_up(struct json_object *ring);
+
 /* Adds the entry of a ring, and returns it. @shown is as in "ringctl -j ring show". */
 struct json_object *health_check_ring(struct json_object *report, struct json_object *shown,
 				      health_ringd_fn show);

@@ -23,6 +23,11 @@ static bool has_state(struct json_object *ring, enum dmring_ring_state state)
 	return !strcmp(field_text(ring, "state"), names_state[state]);
 }
 
+bool health_ring_is_up(struct json_object *ring)
+{
+	return has_state(ring, DMRING_RING_UP) || has_state(ring, DMRING_RING_CLOSED);
+}
+
 static bool is_base_of(const char *base, struct json_object *ring)
 {
 	char control[DMRING_NAME_SIZE];
@@ -205,7 +210,7 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 {
 	const char *name = field_text(shown, "name"), *why = field_text(shown, "why");
 	struct subject s = { report_add_ring(report, name), "ring", name };
-	bool is_up = has_state(shown, DMRING_RING_UP) || has_state(shown, DMRING_RING_CLOSED);
+	bool is_up = health_ring_is_up(shown);
 
 	field_set_text(s.ring, "state", field_text(shown, "state"));
 	if (*field_text(shown, "like"))

@@ -46,7 +46,7 @@ static bool is_broken_function(const struct service_check *c, const struct servi
 
 static enum service_state state_of(const struct service_check *c, const struct service_facts *s)
 {
-	bool fails = service_requests_fail(s) || field_flag(s->calls, "failing");
+	bool fails = service_requests_fail(s) || calls_fail(s->calls, s->servers);
 	bool has_down_program = field_number(s->manager, "state") == OFFER_DOWN;
 
 	if (s->is_looping)
@@ -55,8 +55,12 @@ static enum service_state state_of(const struct service_check *c, const struct s
 		return SERVICE_FAILING;
 	if (s->servers)
 		return s->lost_with || has_down_program ? SERVICE_REDUCED : SERVICE_SERVING;
-	if (s->manager)
-		return has_down_program ? SERVICE_DOWN : SERVICE_STARTING;
+	if (has_down_program)
+		return SERVICE_DOWN;
+
+	/* Any member can publish a manager's status, so that must not excuse failing calls. */
+	if (s->manager && !fails)
+		return SERVICE_STARTING;
 
 	if (fails || s->lost_with || s->has_site || lacks_worker(c, s) || is_broken_function(c, s))
 		return SERVICE_MISSING;
@@ -68,7 +72,8 @@ static void report_failures(const struct service_check *c, const struct subject 
 {
 	char hint[ERRMSG_SIZE];
 
-	snprintf(hint, sizeof(hint), "see the logs of its servers, and \"ringctl top %s\"",
+	snprintf(hint, sizeof(hint),
+		 "see the logs of its servers, and \"ringctl top %s\"; a successful call ends this",
 		 field_text(c->ring, "name"));
 
 	if (service_requests_fail(s))
@@ -165,7 +170,7 @@ enum service_state service_check_one(struct service_check *c, const struct servi
 static void check_further(struct service_check *c, struct json_object *further)
 {
 	report_lost_jobs(c, &(struct subject){ c->ring, "service", "" }, further);
-	if (field_flag(further, "failing") || field_number(further, "recent_failures"))
+	if (calls_fail(further, false) || field_number(further, "recent_failures"))
 		report_unknown(c->report, c->ring,
 			       "cannot tell which services fail: a host has called more names than it can count");
 }

@@ -39,7 +39,7 @@ enum call_state { CALLS_FAILING, CALLS_STUCK, CALLS_SLOW, CALLS_ERRORS, CALLS_OK
 extern const char *const call_state_names[CALLS_IDLE + 1];
 
 /* Needs no earlier sample, so that all who look at the same time get the same answer. */
-bool calls_are_failing(const struct service_stats *stats);
+bool calls_are_failing(const struct service_stats *stats, bool has_server);
 
 /* Could a rule report this service, if its other hosts have similar @stats? */
 bool calls_need_attention(const struct service_stats *stats);
@@ -74,7 +74,8 @@ void calls_add(struct recent_calls *sum, const struct service_stats *latest,
 struct json_object *calls_describe(const struct recent_calls *calls);
 
 /* The state in such an object, which may be NULL */
-enum call_state calls_state(struct json_object *calls);
+enum call_state calls_state(struct json_object *calls, bool has_server);
+bool calls_fail(struct json_object *calls, bool has_server);
 
 /*
  * call-history.c: The recent calls of all services, from successive surveys

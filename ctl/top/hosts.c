@@ -94,7 +94,7 @@ static struct json_object *host_row(struct json_object *host, struct json_object
 
 static bool is_well(struct json_object *row)
 {
-	return field_flag(row, "answered") && !strcmp(field_text(row, "state"), "in");
+	return field_flag(row, "answered") && report_host_is_in(row);
 }
 
 static int compare_hosts(const void *left, const void *right)

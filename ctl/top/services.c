@@ -19,7 +19,7 @@ static void add_row(struct json_object *rows, const char *name, __u64 servers,
 	struct json_object *row = report_append(rows);
 
 	field_set_text(row, "service", name);
-	field_set_text(row, "state", call_state_names[calls_state(calls)]);
+	field_set_text(row, "state", call_state_names[calls_state(calls, servers)]);
 	field_set_number(row, "servers", servers);
 	field_set_number(row, "pending", field_number(calls, "pending"));
 	field_set_number(row, "backlog", MAX(field_number(calls, "backlog"), jobs));
@@ -39,9 +39,9 @@ static int compare_rows(const void *left, const void *right)
 {
 	struct json_object *a = *(struct json_object *const *)left;
 	struct json_object *b = *(struct json_object *const *)right;
-	int state = calls_state(a);
+	int state = calls_state(a, true);
 
-	return state - (int)calls_state(b) ?:
+	return state - (int)calls_state(b, true) ?:
 	       field_compare(a, b, state == CALLS_SLOW ? "p99_us" : "errors_per_s") ?:
 	       field_compare(a, b, "calls_per_s") ?:
 	       strcmp(field_text(a, "service"), field_text(b, "service"));
@@ -63,7 +63,7 @@ void services_report(struct json_object *report, struct json_object *survey,
 	/* A host remembers the names that it has called, long after their last call. */
 	json_object_object_foreachC(calls, it)
 		if (!field(offered, it.key, json_type_object) &&
-		    calls_state(it.val) != CALLS_IDLE && !service_is_notice(offered, it.key))
+		    calls_state(it.val, false) != CALLS_IDLE && !service_is_notice(offered, it.key))
 			add_row(rows, it.key, 0, it.val, has_rates);
 
 	json_object_array_sort(rows, compare_rows);

@@ -22,8 +22,8 @@ from typing import Any
 
 import ktap
 import rig
-from cluster import (TOKEN, call, check_metrics, make_lag, running, service, serving, set_up,
-                     silent, status, subscribed, total)
+from cluster import (TOKEN, call, calling, check_metrics, make_lag, running, service, serving,
+                     set_up, silent, status, subscribed, total)
 from ktap import equal, has, note, until
 from pages import command_of
 
@@ -58,6 +58,16 @@ names = [f'{prefix}-{{n}}' for n in range({count})]
 with ThreadPoolExecutor(64) as pool:
     list(pool.map(lambda name: ring.serve(name, lambda data: data), names))
     list(pool.map(lambda name: ring.call(name, b''), names))"""
+
+
+def call_in_vain(name: str, count: int) -> str:
+    return f"""
+for _ in range({count}):
+    try:
+        ring.call({name!r}, b'', timeout=0.2)
+    except OSError:
+        continue
+    raise SystemExit('a call has succeeded')"""
 
 
 def health(w: World, prefix: str = "") -> dict[str, Any]:
@@ -150,6 +160,28 @@ def test_rare_failures_are_steady(w: World) -> None:
         await_healthy(w)
 
 
+def test_failures_outlast_a_pause(w: World) -> None:
+    """Bursts of calls are too short for a run of failures. "late" has only lacked a server."""
+    def have_paused() -> bool:
+        rows = json.loads(w.hosts[1].run("ringctl -s -j service show fleet"))
+        return not any(row["stats"]["recent_calls"] for row in rows if row.get("stats"))
+
+    with program(w, 1, call_in_vain("late", 3)) as caller:
+        caller.prints("ready")
+
+    with serving(w, "late", "cat"), serving(w, "nightly", "false"):
+        with program(w, 1, call_in_vain("nightly", 3)) as caller:
+            caller.prints("ready")
+        until(have_paused, "the calls to be no longer recent", pause=0.5)
+
+        for view, failing in views(w).items():
+            until(lambda: failing() == ["nightly"], view)
+        equal([total([w.one], "failing", name) for name in ("late", "nightly")], [0, 1])
+
+    await_healthy(w)
+    equal(views(w)["top"](), [])
+
+
 def test_gateway_metrics_have_the_judgement(w: World) -> None:
     with serving(w, "broken", "false"), serving(w, "working", "cat"):
         until(lambda: call(w, 1, "broken", 3) == 0 and total([w.one], "failing", "broken"))
@@ -192,6 +224,22 @@ assert not lib.dmring_status_set(member, 3, 50, b'backup: down to 3 files')"""
         equal(service(now, "backup"), {})
         assert "backup" not in troubled(now["health"]) + troubled(health(w))
     until(lambda: not status(w.one)["status"], "the end of both statuses")
+
+
+def test_status_text_hides_no_failure(w: World) -> None:
+    """The text has the form of a sidecar's report."""
+    source = """
+import ctypes
+lib, member = ctypes.CDLL('libdmring.so'), ctypes.c_void_p()
+assert not lib.dmring_attach(ctypes.byref(member), b'fleet', None)
+assert not lib.dmring_status_set(member, 1, 0, b'ledger: starting')"""
+
+    with program(w, 3, source):
+        until(lambda: service(status(w.one), "ledger").get("state") == "starting", "the status")
+        with calling(w, 2, "ledger"):
+            for view, failing in views(w).items():
+                until(lambda: failing() == ["ledger"], view)
+    await_healthy(w)
 
 
 def test_page_cannot_report_as_a_sidecar(w: World) -> None:
@@ -388,9 +436,9 @@ def test_metrics_return_to_their_size(w: World) -> None:
         check_metrics(gateway)
         note(f"{len(before[gateway])} series, and {grown} more after the calls")
 
-    time.sleep(60)  # Each scrape is large until then.
+    # The scrapes are large until the names have been idle for 66 s.
     for gateway in before:
-        until(lambda: not new_series(gateway), "the names to leave", pause=3)
+        until(lambda: not new_series(gateway), "the names to leave", 66 + ktap.TIMEOUT, pause=10)
         check_metrics(gateway)
         note(f"{len(series(gateway))} series in the end")
     wide.process.stop()

@@ -200,8 +200,7 @@ static void take_snapshot(struct json_object *report, struct json_object *ring,
  */
 static void age_places(struct service *s, struct json_object *report, struct json_object *ring)
 {
-	const char *state = field_text(ring, "state");
-	bool is_whole = !strcmp(state, "closed") || !strcmp(state, "up");
+	bool is_whole = health_ring_is_up(ring);
 	unsigned int i = s->places->len;
 	struct placement *p;
 
@@ -294,7 +293,7 @@ static bool is_kept(const struct service *s, const struct service_facts *facts,
 {
 	if (s->now.servers || s->now.lost || s->now.has_site || s->now.manager || s->now.looping)
 		return true;
-	if (field_flag(s->now.calls, "failing") || field_number(s->now.calls, "backlog") ||
+	if (calls_fail(s->now.calls, false) || field_number(s->now.calls, "backlog") ||
 	    field_number(s->now.calls, "jobs_waiting") ||
 	    field_number(s->now.calls, "jobs_unknown_recent"))
 		return true;

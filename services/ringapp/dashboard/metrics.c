@@ -106,6 +106,7 @@ static const struct call_family of_whole_ring = {
 struct called {
 	char service[DMRING_NAME_SIZE];
 	const char *protocol;
+	bool has_server;
 	struct service_stats stats;
 };
 
@@ -204,13 +205,11 @@ static void add_lag(FILE *to, struct json_object *stats)
 static void add_ring(FILE *to, struct json_object *all, struct json_object *offered)
 {
 	struct json_object *ring = NULL, *value;
-	const char *state;
 	size_t i;
 
 	if (all)
 		ring = json_object_array_get_idx(field(all, "rings", json_type_array), 0);
-	state = field_text(ring, "state");
-	single(to, "dmring_up", !strcmp(state, "up") || !strcmp(state, "closed"),
+	single(to, "dmring_up", health_ring_is_up(ring),
 	       "The ring exists, and all its links are up");
 	if (!ring)
 		return;
@@ -229,7 +228,7 @@ static void add_ring(FILE *to, struct json_object *all, struct json_object *offe
 /* Names that nobody serves, or has called recently, must not stay in the metrics for ever. */
 static bool is_current(const struct called *c, struct json_object *offered)
 {
-	return field(offered, c->service, json_type_object) ||
+	return c->has_server ||
 	       (!service_is_notice(offered, c->service) && calls_are_recent(&c->stats));
 }
 
@@ -243,6 +242,7 @@ static void read_calls(GArray *list, struct json_object *totals, struct json_obj
 
 		service_stats_read_net(total, &c.stats);
 		c.protocol = strcmp(name, c.service) ? "http" : "native";
+		c.has_server = field(offered, c.service, json_type_object);
 		if (!is_current(&c, offered))
 			continue;
 
@@ -313,7 +313,8 @@ static void add_call_series(FILE *to, const struct call_family *family,
 
 	describe_calls(to, name, family, "failing", "Whether the calls are judged as failing");
 	for (i = 0; i < count; i++)
-		sample_of(to, name, &list[i], calls_are_failing(&list[i].stats), NULL, NULL);
+		sample_of(to, name, &list[i], calls_are_failing(&list[i].stats, list[i].has_server),
+			  NULL, NULL);
 
 	describe_calls(to, name, family, "latency_seconds", "Time from a call to its reply");
 	for (i = 0; i < count; i++)
