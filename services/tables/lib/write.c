@@ -14,6 +14,7 @@
 #include "table.h"
 
 #define EXTRA_BYTES_MAX	8000
+#define NEW_KEYS_MAX	64
 
 /**
  * struct plan - what the rules make of a transaction, in one snapshot
@@ -103,27 +104,40 @@ static bool is_pipelined(const struct plan *p)
 	return !left_ms(p->deadline) || load_relaxed(&p->table->unsure);
 }
 
+/* A transaction's conditions precede its puts. */
+static bool has_condition(const struct plan *p, struct dmt_bytes key)
+{
+	struct dmt_reader ops = dmt_ops_of(p->request->msg);
+	struct dmt_op op;
+
+	while (dmt_read_op(&ops, &op) && !dmt_op_is_put(&op)) {
+		if (op.code == DMT_OP_EXPECT && !dmt_compare(op.key, key))
+			return true;
+	}
+	return false;
+}
+
 /*
  * A new key may be a lock that the handle has not seen yet. A condition finds that out without a
- * round trip of its own. Returns false, and adds none, if the conditions would be too long.
+ * round trip of its own. Returns false if there are too many such keys.
  */
 static bool expect_no_new_locks(struct plan *p)
 {
+	struct dmt_op op, absent = { .code = DMT_OP_EXPECT, .number = DMRING_TABLE_ABSENT };
 	struct dmt_reader ops = dmt_ops_of(p->request->msg);
-	size_t start = p->extra.len;
-	struct dmt_op op;
+	int left = NEW_KEYS_MAX;
 
-	while (p->extra.len <= EXTRA_BYTES_MAX && dmt_read_op(&ops, &op)) {
-		if (dmt_op_is_put(&op) && !look_up(p, op.key))
-			dmt_write_op(&p->extra, &(struct dmt_op){
-				.code = DMT_OP_EXPECT, .key = op.key,
-				.number = DMRING_TABLE_ABSENT });
+	while (dmt_read_op(&ops, &op)) {
+		if (!dmt_op_is_put(&op) || look_up(p, op.key))
+			continue;
+		if (!left--)
+			return false;
+
+		absent.key = op.key;
+		if (!has_condition(p, op.key))
+			dmt_write_op(&p->extra, &absent);
 	}
-	if (!ops.left)
-		return true;
-
-	p->extra.len = start;
-	return false;
+	return true;
 }
 
 static int plan_writes(struct plan *p)
@@ -133,7 +147,7 @@ static int plan_writes(struct plan *p)
 	int ret = 0;
 
 	if (!p->is_current && !is_pipelined(p) && !expect_no_new_locks(p))
-		return -EAGAIN;
+		return -EBUSY;
 	if (!p->view.root || (!p->view.root->leased && p->view.root->soonest == DMT_NEVER))
 		return 0;
 
@@ -142,7 +156,7 @@ static int plan_writes(struct plan *p)
 	return ret;
 }
 
-/* Fills p->extra, which must be empty. -ENOLCK, -EBUSY, or -EAGAIN if it needs a current copy. */
+/* Fills p->extra, which must be empty. Returns 0, -ENOLCK, or -EBUSY if a put may hit a lock. */
 static int make_plan(struct plan *p)
 {
 	struct dmt_snapshot snap;
@@ -184,7 +198,7 @@ static __s64 submit_plan(const struct plan *p)
 }
 
 /*
- * Before a put is rejected, a round trip shows whether the lock is still held. It carries the
+ * Before a put is rejected, a round trip shows whether its key is a held lock. It carries the
  * caller's conditions, because one that fails is the better explanation.
  */
 static __s64 submit_conditions(const struct plan *p)
@@ -231,7 +245,7 @@ static int revise_plan(struct plan *p)
 	return ret;
 }
 
-/* Returns 0 if the lock has been released meanwhile. */
+/* Returns 0 if no put hits a lock in the current table. */
 static int confirm_rejection(struct plan *p)
 {
 	__s64 outcome = submit_conditions(p);
@@ -250,19 +264,9 @@ static int confirm_rejection(struct plan *p)
 	return -EAGAIN;
 }
 
-static int catch_up_and_plan(struct plan *p)
-{
-	p->extra.len = 0;
-	p->is_current = true;
-	return dmring_table_catch_up(p->table, NULL, 0, left_ms(p->deadline) ?: 1) ?: make_plan(p);
-}
-
 static __s64 follow_rules(struct plan *p)
 {
 	__s64 ret = make_plan(p);
-
-	if (ret == -EAGAIN)
-		ret = catch_up_and_plan(p);
 
 	for (;;) {
 		if (ret == -EBUSY)
