@@ -461,8 +461,9 @@ static __always_inline void end_batch(struct dmring_ring *ring, struct dmring_pu
 	dmring_ring_free_spent(spent);
 }
 
-/* With ring->lock, which this releases */
-static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmring_runner who)
+/* With ring->lock, which this releases. @is_last: the caller leaves further work to the thread. */
+static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmring_runner who,
+					     bool is_last)
 	__releases(&ring->lock)
 {
 	struct dmring_pump_batch batch;
@@ -470,7 +471,7 @@ static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmri
 
 	begin_batch(ring, &batch);
 	step = run_batch(ring, &batch);
-	batch.continues = step == STEP_MORE && continues_direct(ring, &batch);
+	batch.continues = step == STEP_MORE && !is_last && continues_direct(ring, &batch);
 	if (READ_ONCE(ring->log.group->uncollected) && step != STEP_MORE && !ring->members.watched)
 		/* Pairs with the reader, which loads this (acquire) before index_tail. */
 		smp_store_release(&ring->log.group->uncollected, 0);
@@ -478,13 +479,13 @@ static __always_inline enum step pump_locked(struct dmring_ring *ring, enum dmri
 	return step;
 }
 
-static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who)
+static enum step pump_once(struct dmring_ring *ring, enum dmring_runner who, bool is_last)
 {
 	if (who == DMRING_BY_THREAD)
 		dmring_ring_lock(ring);
 	else if (!spin_trylock(&ring->lock))
 		return STEP_BUSY;
-	return pump_locked(ring, who);
+	return pump_locked(ring, who, is_last);
 }
 
 void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
@@ -495,7 +496,7 @@ void dmring_pump(struct dmring_ring *ring, enum dmring_runner who)
 	for (; batches; batches--) {
 		enum step before = step;
 
-		step = pump_once(ring, who);
+		step = pump_once(ring, who, batches == 1);
 		/*
 		 * Our last batch left work that may have no bit in ring->active. The lock's new
 		 * holder could overlook it, so hand it to the ring's thread.
@@ -524,7 +525,7 @@ static void collect(struct dmring_ring *ring)
 	do {
 		dmring_ring_lock(ring);
 		dmring_streams_poll(ring);
-		step = pump_locked(ring, DMRING_BY_MEMBER);
+		step = pump_locked(ring, DMRING_BY_MEMBER, batches == 1);
 	} while (step == STEP_MORE && --batches);
 	if (step == STEP_FULL)
 		dmring_flow_watch(ring, DMRING_BY_MEMBER);
