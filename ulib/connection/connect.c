@@ -25,7 +25,7 @@
 
 /*
  * A large request or reply passes through the output space in parts. With dmring-host, each refill
- * costs two process switches, and pages that were never written take no memory.
+ * costs two process switches. The module refills within the reader's system call.
  */
 #define DAEMON_OUT_SIZE	(256U << 10)
 
