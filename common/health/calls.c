@@ -12,6 +12,7 @@
 /* A run of failures is current for so many times its own length, and at most for RUN_MAX_MS. */
 #define RUN_FACTOR	4
 #define RUN_MAX_MS	600000
+#define SERVER_FAILURE_MS (25 * 3600000)	/* a service may be called only once a day */
 
 const char *const call_state_names[CALLS_IDLE + 1] = {
 	"failing", "stuck", "slow", "errors", "ok", "idle",
@@ -43,10 +44,20 @@ static bool fails_now(const struct service_stats *stats)
 	       (has_run(stats) && last <= MIN(RUN_FACTOR * (first - last), RUN_MAX_MS));
 }
 
-/* Only a success shows that a server has recovered, however long the next call takes to come. */
+/* Has the last call failed, and does that still matter? */
+static bool ends_with_failure(const struct service_stats *stats)
+{
+	__u64 last = stats->failed_ms[0];
+
+	return is_after_last_success(stats, last) &&
+	       last <= (stats->server_failures ? SERVER_FAILURE_MS : RUN_MAX_MS);
+}
+
+/* Only a success shows that a server has recovered, and the next call may come much later. */
 static bool has_not_recovered(const struct service_stats *stats)
 {
-	return stats->server_failures >= LEAST_FAILURES && (has_run(stats) || !stats->succeeded_ms);
+	return stats->server_failures >= LEAST_FAILURES && ends_with_failure(stats) &&
+	       (has_run(stats) || !stats->succeeded_ms);
 }
 
 bool calls_are_failing(const struct service_stats *stats, bool has_server)
@@ -56,10 +67,8 @@ bool calls_are_failing(const struct service_stats *stats, bool has_server)
 
 bool calls_need_attention(const struct service_stats *stats)
 {
-	__u64 last = stats->failed_ms[0];
-
 	return stats->recent_failures || stats->jobs_unknown_recent || stats->jobs_waiting ||
-	       stats->jobs_held || (is_after_last_success(stats, last) && last <= RUN_MAX_MS);
+	       stats->jobs_held || ends_with_failure(stats);
 }
 
 /* The module of release 1.4 does not tell the age, so its names stay. */

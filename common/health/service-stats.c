@@ -101,10 +101,13 @@ bool service_stats_read_net(struct json_object *service, struct service_stats *s
 	if (slash && !slash[1])
 		drop_attempts(stats);
 
-	/* A host of release 1.4 has no ages, so its successes would go unnoticed. */
-	if (stats->failed_ms[0])
-		stats->server_failures = service_stats_failures(stats) -
-					 stats->errors[SERVICE_ERROR_NO_SERVER];
+	/* A host of release 1.4 has no ages, so its last success may be the latest call. */
+	if (stats->succeeded && !stats->succeeded_ms)
+		stats->succeeded_ms = 1;
+
+	stats->server_failures = service_stats_failures(stats) -
+				 stats->errors[SERVICE_ERROR_NO_SERVER] -
+				 stats->errors[SERVICE_ERROR_CANCELLED];
 	return has_stats;
 }
 

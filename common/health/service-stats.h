@@ -76,8 +76,8 @@ extern const char *const service_error_names[SERVICE_ERRORS];
  * @jobs_held: the jobs of any host that this host's workers have
  * @recent_calls: the calls and jobs that have ended in the last 3 to 6 s
  * @recent_failures: those of them that have not succeeded
- * @server_failures: all failures so far, except for a lack of servers. It is not in JSON:
- *                   service_stats_read_net() derives it, and a subtraction keeps it.
+ * @server_failures: all failures so far, except for cancellations and a lack of servers. It is not
+ *                   in JSON: service_stats_read_net() derives it, and a subtraction keeps it.
  * @idle_ms: the time since a request has ended. This and the following are ages, which are 0 for
  *           "never", and from a host of release 1.4.
  * @succeeded_ms: the time since a call or a job has succeeded

@@ -160,19 +160,34 @@ def test_rare_failures_are_steady(w: World) -> None:
         await_healthy(w)
 
 
+def sum_of(w: World, counter: str) -> int:
+    rows = json.loads(w.hosts[1].run("ringctl -s -j service show fleet"))
+    return sum(row["stats"][counter] for row in rows if row.get("stats"))
+
+
+def test_cancelled_calls_blame_no_server(w: World) -> None:
+    callers = """
+import threading
+for _ in range(3):
+    threading.Thread(target=ring.call, args=('patient', b''), kwargs={'timeout': 600}).start()"""
+
+    with program(w, 3, "ring.serve('patient', lambda data: time.sleep(600))") as server:
+        server.prints("ready")
+        with program(w, 1, callers):
+            until(lambda: sum_of(w, "pending") == 3, "three calls")
+        until(lambda: sum_of(w, "recent_failures") == 3, "their cancellation")
+        await_healthy(w)
+
+
 def test_failures_outlast_a_pause(w: World) -> None:
     """Bursts of calls are too short for a run of failures. "late" has only lacked a server."""
-    def have_paused() -> bool:
-        rows = json.loads(w.hosts[1].run("ringctl -s -j service show fleet"))
-        return not any(row["stats"]["recent_calls"] for row in rows if row.get("stats"))
-
     with program(w, 1, call_in_vain("late", 3)) as caller:
         caller.prints("ready")
 
     with serving(w, "late", "cat"), serving(w, "nightly", "false"):
         with program(w, 1, call_in_vain("nightly", 3)) as caller:
             caller.prints("ready")
-        until(have_paused, "the calls to be no longer recent", pause=0.5)
+        until(lambda: not sum_of(w, "recent_calls"), "the calls to be no longer recent", pause=0.5)
 
         for view, failing in views(w).items():
             until(lambda: failing() == ["nightly"], view)
