@@ -181,7 +181,7 @@ t_count() {
 
 	# On a slow machine, the cut outlasts the quorum lease, and the server reports that.
 	eventually 20 has_lines ${#files[@]} count3 '^[0-9]'
-	equal 'results on host 3' "$(sort "$tmp/ask")" "$(grep -v 'has no quorum$' "$tmp/count3" | sort)"
+	equal 'results on host 3' "$(sort "$tmp/ask")" "$(grep -v '^this host has .* quorum' "$tmp/count3" | sort)"
 }
 
 about[no_quorum]='as dmring.h says, a host without a quorum accepts a message, but cannot confirm it'
