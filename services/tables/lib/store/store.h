@@ -159,10 +159,13 @@ struct dmt_store {
 	unsigned int steps;
 };
 
-/* Call this for each step of long work, so that clients do not take their keeper for stopped. */
+/*
+ * Call this for each step of long work, so that clients do not take their keeper for stopped. A
+ * step may copy a large value, so only a few share one reading of the clock.
+ */
 static inline void dmt_store_step(struct dmt_store *s)
 {
-	if (s->watched && !(++s->steps % 256))
+	if (s->watched && !(++s->steps % 8))
 		dmt_arena_beat(s->watched);
 }
 
