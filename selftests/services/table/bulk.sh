@@ -145,3 +145,23 @@ t_atomic() {
 	lacks 'the writer' 'table v' "$(<"$tmp/writer")"
 	kill_member KILL writer holder
 }
+
+about[busy]='a keeper that computes for long keeps its clients, and their commits succeed'
+t_busy() {
+	new_ring
+	BUSY_ARENA_MS=1200 keeper_with_hardware "$tmp/db" 'kept in'
+	lacks 'the keeper' busy "$(<"$tmp/keeper")"
+	spawn writer bash -c write_forever
+	expect_output writer written
+
+	entries_of 1 4000 old >"$tmp/entries"
+	for _ in {1..20}; do
+		succeeds table import "$tmp/entries"
+		! grep -q busy "$tmp/keeper" || break
+	done
+	expect_output keeper 'the keeper was busy'
+
+	eventually 60 has_lines $(($(wc -l <"$tmp/writer") + 2)) writer '^(written|ringctl)'
+	lacks 'the writer' 'table v' "$(<"$tmp/writer")"
+	kill_member KILL writer
+}

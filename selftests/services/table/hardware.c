@@ -3,7 +3,7 @@
  * A library for LD_PRELOAD that gives a process a wrong wall clock and a bad disk. The file
  * $HARDWARE holds a struct hardware, which a test may change at any time. As on a copy-on-write
  * file system, a full disk also rejects a write that only overwrites. While the delay is negative,
- * fsync() hangs.
+ * fsync() hangs. With $BUSY_ARENA_MS, each arena after the first takes that much CPU time.
  */
 #include <dlfcn.h>
 #include <err.h>
@@ -11,6 +11,7 @@
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -86,4 +87,27 @@ int fsync(int fd)
 int fdatasync(int fd)
 {
 	return fsync(fd);
+}
+
+static int64_t thread_cpu_ms(void)
+{
+	struct timespec t;
+
+	clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
+	return t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+int memfd_create(const char *name, unsigned int flags)
+{
+	const char *busy_ms = getenv("BUSY_ARENA_MS");
+	static int arenas;
+
+	if (busy_ms && !strcmp(name, "dmring-table") && arenas++) {
+		int64_t end = thread_cpu_ms() + atoi(busy_ms);
+
+		while (thread_cpu_ms() < end)
+			;
+		fputs("the keeper was busy\n", stderr);
+	}
+	return syscall(SYS_memfd_create, name, flags);
 }

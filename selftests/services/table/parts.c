@@ -437,25 +437,6 @@ TEST(a_copy_does_not_split_a_large_revision_that_is_not_durable_yet)
 	dmt_state_clear(&copy);
 }
 
-TEST(a_keeper_shows_life_while_it_applies_a_large_transaction)
-{
-	struct dmt_buf b = { 0 };
-	struct dmt_state s;
-	struct dmt_msg m;
-
-	found_with_two_sessions(&s);
-	s.store.watched = dmt_arena_get(dmt_state_arena(&s));
-	dmt_write_head(&b, DMT_TXN, 1, 0);
-	for (__u32 i = 0; i < COUNT; i++)
-		dmt_write_op(&b, &(struct dmt_op){ .code = DMT_OP_PUT, .key = { &i, sizeof(i) } });
-
-	CHECK(!dmt_parse(DMT_BYTES(b.data, b.len), &m) && !dmt_state_txn(&s, &m, false));
-	CHECK(s.store.watched->header->status.heartbeat);
-	dmt_buf_free(&b);
-	dmt_arena_put(s.store.watched);
-	dmt_state_clear(&s);
-}
-
 int main(int argc, char **argv)
 {
 	int status;

@@ -2,6 +2,7 @@
 /* The client that maps the arena of its host's keeper; server.h has the protocol */
 #include <signal.h>
 #include <stdio.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "server.h"
@@ -108,42 +109,54 @@ int dmt_client_connect(struct dmt_client *c, struct dmt_link *l, __u64 socket_id
 	return ret;
 }
 
+static void release_arena(struct dmt_client *c)
+{
+	if (c->arena && c->keeper_stat >= 0)
+		close(c->keeper_stat);
+	dmt_arena_put(c->arena);
+}
+
 void dmt_client_close(struct dmt_client *c)
 {
 	if (c->fd >= 0)
 		close(c->fd);
-	dmt_arena_put(c->arena);
+	release_arena(c);
 	*c = (struct dmt_client){ .fd = -1 };
 }
 
 /*
- * Returns the descriptor in the next notice, or -errno. A notice without one gives -ESTALE. Pass
- * @sender for an offer, which comes with credentials.
+ * Reads the next notice, and up to @count of its descriptors. Returns 0 or -errno; a notice without
+ * a descriptor gives -ESTALE. Pass @sender for an offer, which comes with credentials.
  */
-static int receive_notice(int socket, struct dmt_notice *notice, struct ucred *sender)
+static int receive_notice(int socket, struct dmt_notice *notice, int *fds, int count,
+			  struct ucred *sender)
 {
 	struct iovec data = { notice, sizeof(*notice) };
 	union {
 		struct cmsghdr head;
-		char bytes[CMSG_SPACE(sizeof(*sender)) + CMSG_SPACE(sizeof(int))];
+		char bytes[DMT_NOTICE_CONTROL];
 	} control;
 	struct msghdr msg = {
 		.msg_iov = &data, .msg_iovlen = 1, .msg_control = &control,
-		.msg_controllen = CMSG_LEN(sizeof(int)) + !!sender * CMSG_SPACE(sizeof(*sender)),
+		.msg_controllen = CMSG_LEN(count * sizeof(*fds)) +
+				  !!sender * CMSG_SPACE(sizeof(*sender)),
 	};
 	ssize_t len = recvmsg(socket, &msg, MSG_CMSG_CLOEXEC);
-	int fd = msg.msg_flags & MSG_CTRUNC ? -EMFILE : -ESTALE;
 	struct cmsghdr *head;
 
 	if (len <= 0)
 		return len ? -errno : -ECONNRESET;
 	for (head = CMSG_FIRSTHDR(&msg); head; head = CMSG_NXTHDR(&msg, head)) {
 		if (head->cmsg_type == SCM_RIGHTS)
-			memcpy(&fd, CMSG_DATA(head), sizeof(fd));
+			memcpy(fds, CMSG_DATA(head),
+			       MIN(head->cmsg_len - CMSG_LEN(0), count * sizeof(*fds)));
 		else if (sender && head->cmsg_type == SCM_CREDENTIALS)
 			memcpy(sender, CMSG_DATA(head), sizeof(*sender));
 	}
-	return fd;
+
+	if (fds[0] >= 0)
+		return 0;
+	return msg.msg_flags & MSG_CTRUNC ? -EMFILE : -ESTALE;
 }
 
 /* Changes to the offered connection. An offer without a descriptor is a refusal. */
@@ -151,10 +164,10 @@ static int take_offer(struct dmt_client *c)
 {
 	struct dmt_notice offer = { 0 };
 	struct ucred sender = { .uid = -1 };
-	int fd = receive_notice(c->fd, &offer, &sender);
+	int fd = -1, ret = receive_notice(c->fd, &offer, &fd, 1, &sender);
 
-	if (fd < 0)
-		return fd == -ESTALE || !reaches_keeper(c) ? -ECONNRESET : fd;
+	if (ret)
+		return ret == -ESTALE || !reaches_keeper(c) ? -ECONNRESET : ret;
 	close(c->fd);
 	c->fd = fd;
 	c->keeper = 0;
@@ -166,38 +179,63 @@ static int take_offer(struct dmt_client *c)
 static int take_notice(struct dmt_client *c, const struct dmt_link *l)
 {
 	struct dmt_notice notice = { 0 };
-	int fd = receive_notice(c->fd, &notice, NULL);
-	struct dmt_arena *arena = fd < 0 ? NULL : dmt_arena_map(fd);
+	int fds[DMT_NOTICE_FDS] = { -1, -1 };
+	int ret = receive_notice(c->fd, &notice, fds, DMT_NOTICE_FDS, NULL);
+	struct dmt_arena *arena;
 
-	if (!arena)
-		return fd < 0 ? fd : -ENOMEM;
-	if (notice.layout != DMT_LAYOUT) {
+	if (ret)
+		return ret;
+
+	arena = dmt_arena_map(fds[0]);
+	if (!arena || notice.layout != DMT_LAYOUT) {
+		if (fds[1] >= 0)
+			close(fds[1]);
 		dmt_arena_put(arena);
-		return -EPROTONOSUPPORT;
+		return arena ? -EPROTONOSUPPORT : -ENOMEM;
 	}
 
 	arena->is_1_4 = !(notice.flags & DMT_NOTICE_LONG);
 	if (!arena->is_1_4)
 		arena->clock_ahead = notice.boottime_offset - l->boottime_offset;
 
-	dmt_arena_put(c->arena);
+	release_arena(c);
 	c->arena = arena;
+	c->keeper_stat = fds[1];
 	c->joined = notice;
 	return 0;
 }
 
+/* Returns utime + stime of the thread whose stat file is @fd (proc(5)), or 0 if it has ended. */
+static __u64 cpu_ticks(int fd)
+{
+	unsigned long long user, system;
+	char text[512] = "";
+	const char *fields;
+
+	if (fd < 0 || pread(fd, text, sizeof(text) - 1, 0) <= 0)
+		return 0;
+
+	/* The thread's name comes before these fields, and may contain any character. */
+	fields = strrchr(text, ')');
+	if (!fields || sscanf(fields, ") %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %*s %llu %llu",
+			      &user, &system) != 2)
+		return 0;
+	return user + system;
+}
+
 /*
- * Returns true if the keeper's timeout should restart: its heartbeat has advanced, or it cannot
- * have answered yet because the ring is still passing on the JOIN.
+ * Returns true if the keeper's timeout should restart: its heartbeat or its CPU time has advanced,
+ * or it cannot have answered yet because the ring is still passing on the JOIN.
  */
 static bool shows_life(struct dmt_client *c, struct dmt_link *l)
 {
-	__u64 before = c->heartbeat;
+	__u64 before = c->life;
 
 	if (!c->arena)
 		return c->is_join_due || !dmt_link_is_stable(l);
-	c->heartbeat = load_relaxed(&c->arena->header->status.heartbeat);
-	return c->heartbeat != before;
+
+	c->life = load_relaxed(&c->arena->header->status.heartbeat) + cpu_ticks(c->keeper_stat);
+	return c->life > before;
 }
 
 static bool has_unread_records(const struct dmt_client *c, const struct dmt_link *l)

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: LGPL-2.1-or-later
 /* The keeper's side of passing its arena to local clients; server.h has the protocol */
+#include <fcntl.h>
 #include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -66,13 +67,13 @@ static void add_control(struct msghdr *msg, int type, const void *data, size_t l
 }
 
 /*
- * Sends @notice, with @fd unless that is -1, and in the name of @sender unless that is NULL. @name
- * is the address, or 0 on a connection.
+ * Sends @notice with @count descriptors, and in the name of @sender unless that is NULL. @name is
+ * the address, or 0 on a connection.
  */
-static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice, int fd,
-			const struct ucred *sender)
+static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice, const int *fds,
+			int count, const struct ucred *sender)
 {
-	long control[(CMSG_SPACE(sizeof(fd)) + CMSG_SPACE(sizeof(*sender))) / sizeof(long)] = { };
+	long control[DMT_NOTICE_CONTROL / sizeof(long)] = { };
 	struct iovec data = { (void *)notice, sizeof(*notice) };
 	struct sockaddr_un at;
 	struct msghdr msg = {
@@ -80,8 +81,8 @@ static bool send_notice(int socket, __u64 name, const struct dmt_notice *notice,
 		.msg_iov = &data, .msg_iovlen = 1, .msg_control = control,
 	};
 
-	if (fd >= 0)
-		add_control(&msg, SCM_RIGHTS, &fd, sizeof(fd));
+	if (count)
+		add_control(&msg, SCM_RIGHTS, fds, count * sizeof(*fds));
 	if (sender)
 		add_control(&msg, SCM_CREDENTIALS, sender, sizeof(*sender));
 	return sendmsg(socket, &msg, MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
@@ -93,18 +94,18 @@ static bool send_offer(const struct dmt_server *srv, const struct client *c, int
 	const struct ucred as_client = { getpid(), c->uid, getegid() };
 	const struct dmt_notice notice = { .seq = c->round };
 
-	return send_notice(srv->socket, c->name, &notice, fd, &as_client) ||
-	       (errno != EAGAIN && send_notice(srv->socket, c->name, &notice, fd, NULL));
+	return send_notice(srv->socket, c->name, &notice, &fd, 1, &as_client) ||
+	       (errno != EAGAIN && send_notice(srv->socket, c->name, &notice, &fd, 1, NULL));
 }
 
 static void drop(struct dmt_server *srv, struct client *c, bool ended)
 {
 	if (ended && c->is_proven)
-		send_notice(c->fd, 0, &c->joined, -1, NULL);
+		send_notice(c->fd, 0, &c->joined, NULL, 0, NULL);
 	if (c->fd >= 0)
 		close(c->fd);
 	else
-		send_notice(srv->socket, c->name, &c->joined, -1, NULL);
+		send_notice(srv->socket, c->name, &c->joined, NULL, 0, NULL);
 	cds_list_del(&c->list);
 	free(c);
 	srv->count--;
@@ -201,10 +202,17 @@ void dmt_server_admit(struct dmt_server *srv, const struct dmt_state *s, const s
  */
 static bool send_arena(struct client *c, const struct dmt_arena *arena)
 {
-	int queued;
+	int queued, fds[DMT_NOTICE_FDS] = { arena->fd };
 
-	c->due = ioctl(c->fd, SIOCOUTQ, &queued) || queued ||
-		 !send_notice(c->fd, 0, &c->joined, arena->fd, NULL);
+	c->due = ioctl(c->fd, SIOCOUTQ, &queued) || queued;
+	if (c->due)
+		return false;
+
+	/* Without this file, the client judges by the heartbeat alone. */
+	fds[1] = open("/proc/thread-self/stat", O_RDONLY | O_CLOEXEC);
+	c->due = !send_notice(c->fd, 0, &c->joined, fds, fds[1] < 0 ? 1 : 2, NULL);
+	if (fds[1] >= 0)
+		close(fds[1]);
 	return !c->due;
 }
 

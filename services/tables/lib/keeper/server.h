@@ -11,6 +11,9 @@
  * 3. The client sends JOIN with that round. This proves that no stranger has taken over the name.
  * 4. The keeper sends a notice with each new arena on the connection. It never waits for a client.
  *
+ * The keeper gives no heartbeat during a long step, such as a large transaction. So a notice also
+ * carries the stat file of the keeper's thread, in which clients of any namespace see its CPU time.
+ *
  * A revision is a snapshot of the table, with the changes since the previous one (store/arena.h).
  */
 #ifndef DMT_KEEPER_SERVER_H
@@ -38,6 +41,10 @@ struct dmt_notice {
 };
 
 #define DMT_NOTICE_LONG	0x1
+
+#define DMT_NOTICE_FDS	2	/* the arena, and the stat file of the keeper's thread */
+#define DMT_NOTICE_CONTROL \
+	(CMSG_SPACE(DMT_NOTICE_FDS * sizeof(int)) + CMSG_SPACE(sizeof(struct ucred)))
 
 /**
  * struct dmt_server - the keeper's side; only the replica's thread uses it
@@ -82,9 +89,10 @@ bool dmt_server_is_connected(const struct dmt_server *srv, __u64 session);
  * @arena: the latest arena, or NULL before the first notice; holds a reference
  * @joined: the keeper's notice, which says where in the table's history the client joined
  * @notices: the count of notices in the arena's header when the socket was last read
- * @heartbeat: the keeper's heartbeat in the arena's header at that time
- * @deadline: the keeper must send its first notice, or its next heartbeat, by this time (ns)
- * @silent_ms: the keeper has had unread records, and no heartbeat, for at least this long
+ * @keeper_stat: the stat file of the keeper's thread, or -1; valid only with @arena
+ * @life: the sum of the keeper's heartbeat and CPU time at that time
+ * @deadline: the keeper must send its first notice, or change @life, by this time (ns)
+ * @silent_ms: the keeper has had unread records, and the same @life, for at least this long
  * @check_at: when to read the socket at the latest (ns)
  */
 struct dmt_client {
@@ -96,7 +104,8 @@ struct dmt_client {
 	struct dmt_arena *arena;
 	struct dmt_notice joined;
 	__u32 notices;
-	__u64 heartbeat;
+	int keeper_stat;
+	__u64 life;
 	__u64 deadline;
 	unsigned int silent_ms;
 	__u64 check_at;

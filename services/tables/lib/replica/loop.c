@@ -232,7 +232,7 @@ static void publish_status(struct dmt_replica *r)
 		s->store.futexes = ~0ULL;
 	s->has_new_outcome = false;
 	dmt_copy_words(&status->voters, &s->voters, dmt_voters_size(&s->voters));
-	dmt_arena_beat(dmt_state_arena(s));
+	store_relaxed(&status->heartbeat, boottime_ns() / 1000000);
 	store_relaxed(&status->skipped, r->skipped);
 	store_relaxed(&status->replicas, s->replicas);
 	store_relaxed(&status->stall, stall);

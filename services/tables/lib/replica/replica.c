@@ -73,15 +73,9 @@ static bool is_awaited_here(const struct dmt_replica *r, const struct dmt_msg *m
 
 static void apply_txn(struct dmt_replica *r, const struct dmt_msg *m)
 {
-	int ret;
-
 	r->expiring &= m->session != r->session || m->ref;
 
-	r->state.store.watched = r->server.arena;
-	ret = dmt_state_txn(&r->state, m, is_awaited_here(r, m));
-	r->state.store.watched = NULL;
-
-	if (ret)
+	if (dmt_state_txn(&r->state, m, is_awaited_here(r, m)))
 		out_of_memory(r);
 }
 

@@ -45,13 +45,12 @@ static bool range_holds(const struct dmt_state *s, const struct dmt_op *op)
 }
 
 /* Returns the number of operations, or -errno if the transaction must be rejected. */
-static int check(struct dmt_state *s, struct dmt_reader ops)
+static int check(const struct dmt_state *s, struct dmt_reader ops)
 {
 	struct dmt_op op;
 	int count;
 
 	for (count = 0; dmt_read_op(&ops, &op); count++) {
-		dmt_store_step(&s->store);
 		if (op.code == DMT_OP_EXPECT && !key_holds(s, &op))
 			return -EAGAIN;
 		if (op.code == DMT_OP_RANGE && !range_holds(s, &op))
@@ -75,7 +74,7 @@ static void delete_prefix(struct dmt_journal *j, struct dmt_bytes prefix)
 
 /* A walk through the entries and the puts, which are both in key order. @put is the next put. */
 struct sweep {
-	struct dmt_store *store;
+	struct dmt_journal *journal;
 	struct dmt_reader ops;
 	struct dmt_op put;
 	bool has_put;
@@ -92,20 +91,19 @@ static int delete_unless_put(const struct dmt_entry *e, void *sweep)
 {
 	struct sweep *sw = sweep;
 
-	dmt_store_step(sw->store);
 	while (sw->has_put && dmt_compare(sw->put.key, dmt_key(e)) < 0)
 		next_put(sw);
 
 	if (dmt_is_data(e) && (!sw->has_put || dmt_compare(sw->put.key, dmt_key(e))))
-		dmt_journal_del(&sw->store->journal, dmt_key(e));
+		dmt_journal_del(sw->journal, dmt_key(e));
 	return 0;
 }
 
 /* The walk uses the last revision, whose nodes the deletions do not change. */
-static void delete_others(struct dmt_store *store, struct dmt_bytes prefix, struct dmt_reader ops)
+static void delete_others(struct dmt_journal *j, struct dmt_bytes prefix, struct dmt_reader ops)
 {
-	struct sweep sw = { .store = store, .ops = ops };
-	const struct dmt_revision *last = dmt_journal_head(&store->journal);
+	struct sweep sw = { .journal = j, .ops = ops };
+	const struct dmt_revision *last = dmt_journal_head(j);
 
 	next_put(&sw);
 	dmt_tree_each(dmt_root(last), prefix, delete_unless_put, &sw);
@@ -131,14 +129,13 @@ static void write_all(struct dmt_state *s, struct dmt_reader ops, struct dmt_mem
 	struct dmt_op op, replace = { 0 };
 
 	while (dmt_read_op(&ops, &op)) {
-		dmt_store_step(&s->store);
 		if (op.code == DMT_OP_REPLACE)
 			replace = op;
 		if (replace.code && dmt_put_changes_nothing(dmt_state_root(s), replace.key, &op))
 			continue;
 
 		if (op.code == DMT_OP_REPLACE)
-			delete_others(&s->store, op.key, ops);
+			delete_others(j, op.key, ops);
 		else if (op.code == DMT_OP_DEL)
 			dmt_journal_del(j, op.key);
 		else if (op.code == DMT_OP_DEL_PREFIX)

@@ -219,12 +219,6 @@ static inline __u64 dmt_arena_now(const struct dmt_arena *a)
 	return (boottime_ns() + a->clock_ahead) / 1000000;
 }
 
-/* Only for the writer */
-static inline void dmt_arena_beat(struct dmt_arena *a)
-{
-	store_relaxed(&a->header->status.heartbeat, boottime_ns() / 1000000);
-}
-
 /* Returns the index of the futex that changes when a commit of @session has its outcome. */
 static inline unsigned int dmt_futex_of(__u64 session)
 {

@@ -140,10 +140,8 @@ int dmt_store_reserve(struct dmt_store *s, size_t puts, size_t bytes)
 		return 0;
 
 	ret = begin_compaction(s, dmt_journal_need(&s->journal, puts, bytes));
-	while (!ret) {
+	while (!ret)
 		ret = compact(s, STEP_NODES, 1);
-		dmt_store_step(s);
-	}
 	return ret < 0 ? -ENOMEM : 0;
 }
 

@@ -144,8 +144,6 @@ bool dmt_index_apply(struct dmt_index *index, const struct dmt_header *h,
  * @index: the hash index, which may still be incomplete; or NULL
  * @compacted: the bytes that were in use after the last compaction
  * @futexes: a bit set of the arena's futexes whose waiters have news and are not woken yet
- * @watched: while a transaction is applied, the arena that a keeper's clients have; or NULL
- * @steps: counts the calls of dmt_store_step()
  */
 struct dmt_store {
 	struct dmt_journal journal;
@@ -155,19 +153,7 @@ struct dmt_store {
 	struct dmt_compaction compaction;
 	size_t compacted;
 	__u64 futexes;
-	struct dmt_arena *watched;
-	unsigned int steps;
 };
-
-/*
- * Call this for each step of long work, so that clients do not take their keeper for stopped. A
- * step may copy a large value, so only a few share one reading of the clock.
- */
-static inline void dmt_store_step(struct dmt_store *s)
-{
-	if (s->watched && !(++s->steps % 8))
-		dmt_arena_beat(s->watched);
-}
 
 /*
  * Creates a store whose first revision is a copy of @from. If @from is empty, it has no revision.
