@@ -25,10 +25,12 @@ PROGRAM_DIRS := kmod kmod/topic host ulib/connect ulib/scopes security security/
 .ONESHELL:
 .SHELLFLAGS := -ec
 # $(call prepare,SETUP[,TARGET]): installs the packages of SETUP, and builds TARGET. Only root can
-# install. Other users are told at once what root has to run.
+# install. Other users are told at once what root has to run. Variables of the command line override
+# those of every Makefile below, so these two have names that no other may use.
 prepare = +cd $(TOP); $(in_time) tools/setup $(if $(filter 0,$(shell id -u)),userspace,$1); \
 	echo '$@: building'; \
-	$(in_time) $(MAKE) $(J) $(silent) -C selftests prepared SETUP=$1 BUILD=$(or $2,for-guests)
+	$(in_time) $(MAKE) $(J) $(silent) -C selftests prepared \
+		PREPARED_SETUP=$1 PREPARED_TARGET=$(or $2,for-guests)
 # The seconds after which the set-up or the build has hung
 SETUP_LIMIT ?= 1800
 in_time = selftests/harness/runner/limit $(SETUP_LIMIT)
@@ -42,13 +44,13 @@ include harness/kselftest/rules.mk
 # User space needs few packages, so it is built while the others are being installed. The second
 # make sees the new kernel headers.
 prepared: userspace set-up
-	$(MAKE) $(BUILD)
+	$(MAKE) $(PREPARED_TARGET)
 
 userspace:
 	$(MAKE) -C $(TOP) userspace
 
 set-up:
-	$(TOP)/tools/setup $(SETUP)
+	$(TOP)/tools/setup $(PREPARED_SETUP)
 
 for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
