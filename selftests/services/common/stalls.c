@@ -43,6 +43,16 @@ static void await_success(pid_t pid)
 	CHECK(waitpid(pid, &status, 0) == pid && !status);
 }
 
+/* On a terminal, the exit can cut any message short. Another one then follows on the same line. */
+static const char *last_message(const char *line)
+{
+	const char *next;
+
+	while ((next = strstr(line + 1, program_invocation_short_name)))
+		line = next;
+	return line + strlen(program_invocation_short_name);
+}
+
 /* Each line must arrive in order or be counted. Returns the number of dropped lines. */
 static int read_log(int fd)
 {
@@ -51,16 +61,14 @@ static int read_log(int fd)
 	char line[256];
 
 	while (fgets(line, sizeof(line), log)) {
-		/* On a terminal, the exit can cut a line short. The whole line follows. */
-		const char *text = strrchr(line, ':');
+		const char *text = last_message(line);
 
-		if (strstr(line, "dropped")) {
-			CHECK(sscanf(strstr(line, "dropped"), "dropped %d", &n) == 1);
+		if (sscanf(text, ": dropped %d", &n) == 1) {
 			dropped += n;
 			continue;
 		}
 
-		CHECK(text && sscanf(text, ": line %d", &n) == 1 && n >= last);
+		CHECK(sscanf(text, ": line %d", &n) == 1 && n >= last);
 		written += n > last;
 		last = n;
 	}
