@@ -28,6 +28,8 @@ SEEDS ?= 10000
 # view that another one has overtaken, and a host with broken links that has the last record.
 # Another protocol version could turn these seeds into other schedules.
 RARE := 196304 221218 651098
+# A partition ends during a long probe, and one link stays broken
+RARE_PROBES := 38599 39792
 # Two partitions that merge with the same view number
 RARE_MERGES := 35440 43849
 # A restart of ringd just after an install, and a host of release 1.4 that lacks the chosen record
@@ -50,6 +52,7 @@ check: all
 	$(OUT)/sim -r -n $$(($(SEEDS) / 2))
 	$(OUT)/sim -r -m -n $$(($(SEEDS) / 2))
 	for seed in $(RARE); do $(OUT)/sim -r -m -p 9 -s $$seed -n 1 || exit; done
+	for seed in $(RARE_PROBES); do $(OUT)/sim -r -m -s $$seed -n 1 || exit; done
 	for seed in $(RARE_MERGES); do $(OUT)/sim -r -s $$seed -n 1 || exit; done
 	$(OUT)/sim -r -u -n $$(($(SEEDS) / 8))
 	$(OUT)/sim -a -n $$(($(SEEDS) / 2))

@@ -21,6 +21,7 @@ struct daemon {
 	struct coordinator *c;	/* in the layout of @ringd's release */
 	char wait_reason[512];	/* the last one in the trace */
 	u64 last[SIM_HOSTS];	/* number of the last datagram from each host */
+	u32 probes[SIM_HOSTS];	/* counts the probes of each host; each replaces the one before */
 };
 
 /* The coordinator of one release. @run and @on_stored return when @run is next due. */

@@ -13,6 +13,7 @@ struct datagram {
 	u16 from, to;
 	u16 probed;	/* not a datagram, but the end of a probe of this node ID */
 	u32 tcp_ping;	/* not a probe either, but the answer to the TCP ping with this number */
+	u32 probe;	/* its number in daemon.probes */
 	u8 result;	/* enum probe_result */
 	u32 life;	/* of the daemon that has started the probe */
 	u32 len;
@@ -146,7 +147,7 @@ void daemon_probe(struct daemon *d, u32 node, u64 timeout)
 
 	*m = (struct datagram){
 		.at = w->now + (passes ? 1 + 2 * round_trip + below(w, 4 * w->delay) : timeout),
-		.to = d->no, .probed = node, .life = d->life,
+		.to = d->no, .probed = node, .probe = ++d->probes[to], .life = d->life,
 		.result = passes ? PROBE_OK : PROBE_TIMEOUT,
 	};
 	w->probed[d->no][to] |= passes;
@@ -434,7 +435,7 @@ static void deliver(struct world *w, struct datagram *m)
 		return;
 	}
 	if (m->probed) {
-		if (m->life == d->life)
+		if (m->life == d->life && m->probe == d->probes[m->probed - 1])
 			d->ringd->on_probe(d, m->probed, m->result);
 		d->run_at = w->now;
 		return;

@@ -81,7 +81,10 @@ struct coordinator_ops {
 	/* Send to another host's coordinator, unreliably. @want_reply: ask for its report */
 	void (*report)(void *host, u32 node, const struct report *r, bool want_reply);
 	void (*request)(void *host, u32 node, const struct step_request *req);
-	/* Test the link to a host. coordinator_on_probe() follows. @timeout: to connect (ns) */
+	/*
+	 * Test the link to a host. coordinator_on_probe() follows, unless another test of that host
+	 * replaces this one. @timeout: to connect (ns)
+	 */
 	void (*probe)(void *host, u32 node, u64 timeout);
 	u32 (*random)(void *host);
 	/* Write one line to the log */

@@ -101,16 +101,6 @@ static u64 first_at(const struct coordinator *c, u16 i, bool joins, bool suspect
 	return at;
 }
 
-/* A success must be recent when a view change relies on it, so a fault shortens the pause. */
-static u64 repeat_at(const struct coordinator *c, u16 i)
-{
-	const struct probe *p = &c->known[i].probe;
-
-	if (p->result != PROBE_OK)
-		return p->next_at;
-	return p->next_at + max(PROBE_TIME, 2 * detector_interval(c, i)) + 2 * crowding(c);
-}
-
 /* The first probe is short, to find faults early. The second one must suit a slow path. */
 static u64 timeout_of(const struct coordinator *c, u16 i)
 {
@@ -118,6 +108,19 @@ static u64 timeout_of(const struct coordinator *c, u16 i)
 	u64 least = p->failures ? patience(c, i) - (p->failures == 1) * PROBE_TIME : PROBE_TIME;
 
 	return max(least, min(2 * p->duration + crowding(c), TUNNEL_TIME));
+}
+
+/* A success must be recent when a view change relies on it, so a fault shortens the pause. */
+static u64 repeat_at(const struct coordinator *c, u16 i)
+{
+	const struct probe *p = &c->known[i].probe;
+
+	/* A forgotten probe does not count. Replace it if it takes much longer than a new one. */
+	if (p->running)
+		return p->began_at < p->needed_at ? p->began_at + 2 * timeout_of(c, i) : NEVER;
+	if (p->result != PROBE_OK)
+		return p->next_at;
+	return p->next_at + max(PROBE_TIME, 2 * detector_interval(c, i)) + 2 * crowding(c);
 }
 
 static void begin(struct coordinator *c, struct known_host *k)
@@ -163,7 +166,7 @@ static u64 run_host(struct coordinator *c, u16 i, bool suspect)
 	}
 	p->needed_at = p->needed_at ?: c->now;
 	at = max(first_at(c, i, joins, suspect), repeat_at(c, i));
-	if (p->running || (joins && !detector_is_reachable(c, i)))
+	if (joins && !detector_is_reachable(c, i))
 		return NEVER;
 	if (at > c->now)
 		return at;
