@@ -46,8 +46,9 @@ include harness/kselftest/rules.mk
 prepared: userspace set-up
 	$(MAKE) $(PREPARED_TARGET)
 
+# .ci/run sets WERROR, which saves a second build that looks for warnings.
 userspace:
-	$(MAKE) -C $(TOP) userspace
+	$(if $(WERROR),CPPFLAGS=-Werror) $(MAKE) -C $(TOP) userspace
 
 set-up:
 	$(TOP)/tools/setup $(PREPARED_SETUP)

@@ -4,15 +4,15 @@
 # The linters, the type checkers and the style rules. KTAP; a check passes if it prints nothing.
 # selftests/system/kernels checks the module's warnings.
 #
-#   style.sh [c|build|scripts|go|javascript] the whole tree, or one group. The first two take minutes.
-#   style.sh c-since COMMIT                  the group c, without the files that COMMIT has too
-#   style.sh FILE...                         the linters and the type checkers on these files
+#   style.sh [slow|build|scripts|go|javascript] the whole tree, or one group. The first two take minutes.
+#   style.sh since COMMIT                       the group slow, without the files that COMMIT has too
+#   style.sh FILE...                            the linters and the type checkers on these files
 #
 # "tools/setup check-all" installs the linters. selftests/system/lint selects their files and options.
 set -u
 . "$(dirname "$0")/../lib/ktap.sh"
 
-declare -A linters=([c]='checkpatch cppcheck' [scripts]='shellcheck actionlint flake8 mypy syntax'
+declare -A linters=([slow]='checkpatch cppcheck shellcheck' [scripts]='actionlint flake8 mypy syntax'
 	[go]='gofmt go-vet staticcheck'
 	[javascript]='oxlint eslint tsc')
 
@@ -58,25 +58,25 @@ dialect() {
 		-- . ':!selftests/system/style.sh' ':!COPYING'
 }
 
-# lint_c_since COMMIT: a file that has only moved is not new
-lint_c_since() {
+# lint_since COMMIT: a file that has only moved is not new
+lint_since() {
 	local files
 	must git diff -z -M100% --name-only --diff-filter=AMT --output="$tmp/changed" "$1" --
 	git ls-files -z --others --exclude-standard >>"$tmp/changed"
 
 	mapfile -d '' files <"$tmp/changed"
-	lint c "${files[@]}"
+	lint slow "${files[@]}"
 }
 
 plan
-if [ "${1:-}" = c-since ]; then
+if [ "${1:-}" = since ]; then
 	cd "$root" || exit
-	lint_c_since "$2"
+	lint_since "$2"
 	finish
 	exit
 fi
-if [[ ! $* =~ ^(|c|build|scripts|go|javascript)$ ]]; then
-	for group in c scripts go javascript; do
+if [[ ! $* =~ ^(|slow|build|scripts|go|javascript)$ ]]; then
+	for group in slow scripts go javascript; do
 		lint $group "$@"
 	done
 	finish
@@ -84,8 +84,8 @@ if [[ ! $* =~ ^(|c|build|scripts|go|javascript)$ ]]; then
 fi
 
 cd "$root" || exit
-if [ "${1:-c}" = c ]; then
-	lint c
+if [ "${1:-slow}" = slow ]; then
+	lint slow
 fi
 if [ "${1:-build}" = build ]; then
 	report "user space builds without a warning" < <(build_user)
