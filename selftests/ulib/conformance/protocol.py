@@ -129,6 +129,7 @@ class Connection:
         return self._add_source("subscribe", topic=topic, **fields)
 
     def serve(self, service, **fields):
+        self.driver.servers.add(self._fields["conn"])
         return self._add_source("serve", service=service, **fields)
 
     def start_close(self):
@@ -150,6 +151,7 @@ class Driver:
     def __init__(self, language, enter):
         self.language = language
         self.commands, self.connections, self.tasks, self.log = {}, {}, set(), []
+        self.servers = set()    # the connections that have offered a service
         self._ids, self._changed = itertools.count(1), threading.Condition()
         self._hello = self._end = None
 
@@ -214,8 +216,11 @@ class Driver:
         while self.tasks:
             for end in [Report(self, {"task": task}).start_end() for task in list(self.tasks)]:
                 end.result()
-        for connection in list(self.connections.values()):
-            connection.close()
+
+        # An event comes before its handler's end. A client would report that job as lost.
+        for number in sorted(self.connections, key=self.servers.__contains__):
+            self.connections[number].close()
+        self.servers.clear()
 
         for command in list(self.commands.values()):
             command.wait()

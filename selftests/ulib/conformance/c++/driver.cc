@@ -15,7 +15,6 @@
 #include <map>
 #include <mutex>
 #include <set>
-#include <shared_mutex>
 #include <thread>
 
 #include "caches.hh"
@@ -42,7 +41,6 @@ struct connection {
 	std::thread reader;
 	std::map<std::int64_t, std::shared_ptr<source>> subscriptions, services;
 	std::size_t handlers = 0;
-	std::shared_mutex echoing;	/* shared from a request's event until its automatic reply */
 	dmr::milliseconds close_timeout{DMRING_LINGER_MS};
 	bool has_ended = false;
 	std::exception_ptr drain_error;
@@ -163,10 +161,7 @@ static void answer(connection &c, source &s, const dmr::message &m)
 		throw std::runtime_error("the deadline has passed");
 	}
 
-	std::shared_lock echoing(c.echoing);
-
 	if (const std::int64_t number = announce(s, m)) {
-		echoing.unlock();
 		const json end = run_task(number);
 
 		ring_of(c)->reply(m, end.bytes("data"), dmr::for_ever, end.headers());
@@ -453,15 +448,12 @@ struct op {
 	}
 
 	/* If other threads still use the ring, the last one destroys it. */
-	/* A case that has seen the event of a job takes that job for done. */
 	void close()
 	{
-		std::unique_lock no_echo(c.echoing);
 		guard held(lock);
 		const auto ring = std::move(c.ring);
 
 		held.unlock();
-		no_echo.unlock();
 		ring->wake();
 		c.reader.join();
 		if (ring.use_count() == 1)

@@ -126,4 +126,5 @@ def test_messages_overtake_waiting_requests(driver):
         equal(sorted([first.data, *requests.take(19)]), sorted(numbers(20)))
         for call in calls:
             call.result()
+        client.close()
         both.close()
