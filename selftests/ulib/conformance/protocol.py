@@ -129,7 +129,6 @@ class Connection:
         return self._add_source("subscribe", topic=topic, **fields)
 
     def serve(self, service, **fields):
-        self.driver.servers.add(self._fields["conn"])
         return self._add_source("serve", service=service, **fields)
 
     def start_close(self):
@@ -151,7 +150,6 @@ class Driver:
     def __init__(self, language, enter):
         self.language = language
         self.commands, self.connections, self.tasks, self.log = {}, {}, set(), []
-        self.servers = set()    # the connections that have offered a service
         self._ids, self._changed = itertools.count(1), threading.Condition()
         self._hello = self._end = None
 
@@ -216,11 +214,8 @@ class Driver:
         while self.tasks:
             for end in [Report(self, {"task": task}).start_end() for task in list(self.tasks)]:
                 end.result()
-
-        # An event comes before its handler's end. A client would report that job as lost.
-        for number in sorted(self.connections, key=self.servers.__contains__):
-            self.connections[number].close()
-        self.servers.clear()
+        for connection in list(self.connections.values()):
+            connection.close()
 
         for command in list(self.commands.values()):
             command.wait()

@@ -126,5 +126,7 @@ def test_messages_overtake_waiting_requests(driver):
         equal(sorted([first.data, *requests.take(19)]), sorted(numbers(20)))
         for call in calls:
             call.result()
-        client.close()
+
+        # A job is lost if its server closes too early. This call waits for the job's end.
+        equal(client.call("s", "next").data, b"next")
         both.close()
