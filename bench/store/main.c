@@ -2,9 +2,10 @@
 /*
  * store-bench STORE WHERE get|put|update|fill KEYS RATE MS: one client of bench/stores
  *
- * It prints "ready", and starts when its input ends. Each operation picks one of KEYS keys at
- * random. With a RATE (per second), it prints the latency of each operation. With 0, they run back
- * to back. The last line has their number and the time that they took. All times are in ns.
+ * It prints "ready", starts after one byte of input, and exits when the input ends. Each operation
+ * picks one of KEYS keys at random. With a RATE (per second), it prints the latency of each
+ * operation. With 0, they run back to back. Their number and the time that they took follow on the
+ * same line. All times are in ns.
  */
 #include <math.h>
 #include <stdio.h>
@@ -79,7 +80,7 @@ static long run_paced(void (*operation)(const char *key), double rate, long long
 		}
 
 		operation(picks[count % PICKS]);
-		printf("%lld\n", now() - arrival - late);
+		printf("%lld ", now() - arrival - late);
 		finished = now();
 	}
 }
@@ -97,6 +98,15 @@ static void prepare_keys(int count)
 		picks[i] = keys[lrand48() % count];
 }
 
+/* All clients share the input, so each must take no more than its own byte. */
+static void synchronize(ssize_t bytes)
+{
+	char byte;
+
+	if (fflush(stdout) || read(STDIN_FILENO, &byte, 1) != bytes)
+		errx(1, "cannot synchronize with bench/stores");
+}
+
 static void measure(void (*operation)(const char *key), double rate, long long ns)
 {
 	long long begin;
@@ -104,8 +114,8 @@ static void measure(void (*operation)(const char *key), double rate, long long n
 
 	/* The first read pays for page faults. */
 	store->get(picks[0]);
-	if (puts("ready") < 0 || fflush(stdout) || getchar() != EOF)
-		errx(1, "cannot synchronize with bench/stores");
+	puts("ready");
+	synchronize(1);
 
 	begin = now();
 	if (rate)
@@ -113,6 +123,7 @@ static void measure(void (*operation)(const char *key), double rate, long long n
 	else
 		count = run_back_to_back(operation, begin + ns);
 	printf("%ld %lld\n", count, now() - begin);
+	synchronize(0);
 }
 
 static const struct store *find_store(const char *name)
@@ -157,5 +168,5 @@ int main(int argc, char **argv)
 		while (count--)
 			put(keys[count]);
 
-	return fflush(stdout) ? 1 : 0;
+	return 0;
 }

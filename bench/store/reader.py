@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """reader.py table-python|table-http RING get KEYS RATE MS: as store-bench, for these interfaces"""
 
+import os
 import random
 import socket
 import sys
@@ -56,7 +57,7 @@ def run_paced(get: Get, picks: list[bytes], rate: float, end: int) -> int:
         finished = time.monotonic_ns()
         latencies.append(finished - arrival - late)
 
-    print(*latencies, sep="\n")
+    print(*latencies, end=" ")
     return len(latencies)
 
 
@@ -66,7 +67,7 @@ def main(store: str, ring: str, _: str, keys: str, rate: str, ms: str) -> None:
 
     get(picks[0])
     print("ready", flush=True)
-    sys.stdin.read()
+    assert os.read(0, 1)
 
     begin = time.monotonic_ns()
     end = begin + int(ms) * 1_000_000
@@ -74,7 +75,8 @@ def main(store: str, ring: str, _: str, keys: str, rate: str, ms: str) -> None:
         count = run_paced(get, picks, float(rate), end)
     else:
         count = run_back_to_back(get, picks, end)
-    print(count, time.monotonic_ns() - begin)
+    print(count, time.monotonic_ns() - begin, flush=True)
+    assert not os.read(0, 1)
 
 
 main(*sys.argv[1:])
