@@ -99,7 +99,7 @@ static void prepare_keys(int count)
 }
 
 /* All clients share the input, so each must take no more than its own byte. */
-static void synchronize(ssize_t bytes)
+static void await_input(ssize_t bytes)
 {
 	char byte;
 
@@ -115,7 +115,7 @@ static void measure(void (*operation)(const char *key), double rate, long long n
 	/* The first read pays for page faults. */
 	store->get(picks[0]);
 	puts("ready");
-	synchronize(1);
+	await_input(1);
 
 	begin = now();
 	if (rate)
@@ -123,7 +123,7 @@ static void measure(void (*operation)(const char *key), double rate, long long n
 	else
 		count = run_back_to_back(operation, begin + ns);
 	printf("%ld %lld\n", count, now() - begin);
-	synchronize(0);
+	await_input(0);
 }
 
 static const struct store *find_store(const char *name)
