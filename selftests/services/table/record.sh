@@ -201,6 +201,22 @@ t_mounted_late() {
 	succeeds stored "$tmp/late.db" new
 }
 
+about[unrecorded]='with nosync, a keeper that stops before ringd has recorded its new table has stored every commit'
+t_unrecorded() {
+	must hosts_start 1
+	echo 'ring v order safe' >"$tmp/conf"
+	ringd_start 1
+	must until_true 60 attempt on 1 ringctl ring show v
+	kill_member STOP ringd1
+
+	keeper_on 1 nosync
+	expect_output keeper1 'kept in'
+	succeeds put_on 1 k precious
+	stops keeper1
+	succeeds stored "$tmp/db1" precious
+	kill_member CONT ringd1
+}
+
 # The flag 2 is DMRING_SEND_ONLY.
 CLAIM='import ctypes, signal, struct, sys
 lib, ring = ctypes.CDLL(sys.argv[1]), ctypes.c_void_p()

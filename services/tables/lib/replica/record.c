@@ -11,7 +11,7 @@
 #include "common/text/table-status.h"
 #include "replica.h"
 
-/* A new table stores no commit for this long, unless ringd has written the record. */
+/* A new durable table stores no commit for this long, unless ringd has written the record. */
 #define RECORDER_MS	2000
 
 int dmt_record_read(struct dmt_replica *r)
@@ -78,9 +78,11 @@ int dmt_record_update(struct dmt_replica *r)
 	return take_as_recorded(r);
 }
 
+/* The wait delays acknowledgements. If they do not depend on the disks, it only risks commits. */
 bool dmt_record_is_awaited(const struct dmt_replica *r)
 {
-	return r->link->has_recorder && !r->was_written && is_unrecorded(r);
+	return r->link->has_recorder && !r->was_written && is_unrecorded(r) &&
+	       dmt_voters_visible(&r->state.voters) != ~0ULL;
 }
 
 /* @any: some member has a table. @stored: one of them has a table with keepers. */
