@@ -361,6 +361,8 @@ vm_boot() {
 	"vm_machine_${VM_ARCH:-amd64}" "${VM_CPUS:-1},sockets=${VM_CPUS:-1},cores=1,threads=1"
 	# KCSAN watches every 4,000th access by default, which is too few at the speed of an emulator.
 	[ "${VM_KERNEL:-}" != kcsan ] || cmdline+=" kcsan.skip_watch=500 kcsan.udelay_task=200"
+	# Several hosts on one CPU can starve the callbacks that end a normal RCU grace period.
+	[ "${VM_KERNEL:-}" != debug ] || cmdline+=" rcupdate.rcu_expedited=1"
 	# A busy host stalls a guest for longer than the kernel's default watchdog thresholds.
 	watchdogs="watchdog_thresh=60 rcupdate.rcu_cpu_stall_timeout=120 workqueue.watchdog_thresh=120"
 	if [ -n "$vm_holder" ]; then
