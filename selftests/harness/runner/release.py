@@ -21,7 +21,7 @@ from .table import Suite
 
 # Limits for the sum of a batch's estimates. An interruption loses all suites of a shared guest.
 PARALLEL_SECONDS = 1800
-SHARED_SECONDS = 500
+SHARED_SECONDS = 1000
 PREPARATION_SECONDS = 600  # an estimate; it may build a kernel
 BUILD_SECONDS = 120        # with which run-all starts
 SUITE_RESULT = re.compile(r"^(not )?ok \d+ (\S+): (\d+) passed, .* skipped in (\d+) s.*\n", re.M)
