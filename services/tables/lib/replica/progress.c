@@ -12,7 +12,7 @@ static bool has_watermarks(const struct dmt_state *s)
 {
 	const struct dmt_member *m;
 
-	if (dmt_voters_visible(&s->voters) == ~0ULL || s->voters.flags & DMT_NOSYNC ||
+	if (!dmt_voters_wait_for_disks(&s->voters) || s->voters.flags & DMT_NOSYNC ||
 	    dmt_voters_stall(&s->voters))
 		return false;
 

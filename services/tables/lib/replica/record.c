@@ -82,7 +82,7 @@ int dmt_record_update(struct dmt_replica *r)
 bool dmt_record_is_awaited(const struct dmt_replica *r)
 {
 	return r->link->has_recorder && !r->was_written && is_unrecorded(r) &&
-	       dmt_voters_visible(&r->state.voters) != ~0ULL;
+	       dmt_voters_wait_for_disks(&r->state.voters);
 }
 
 /* @any: some member has a table. @stored: one of them has a table with keepers. */

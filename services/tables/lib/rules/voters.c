@@ -66,7 +66,7 @@ static bool quorum_agrees(const struct dmt_voters *v, unsigned int flags, __u64 
  * Commits skip the disks only once the flag DMT_NOSYNC itself is durable. A later restore can then
  * tell from the files that acknowledged commits may be missing.
  */
-static bool waits_for_disks(const struct dmt_voters *v)
+bool dmt_voters_wait_for_disks(const struct dmt_voters *v)
 {
 	return dmt_voters_count(v, DMT_VOTES) &&
 	       (!(v->flags & DMT_NOSYNC) || v->durable < v->nosync_at);
@@ -74,7 +74,7 @@ static bool waits_for_disks(const struct dmt_voters *v)
 
 __u64 dmt_voters_visible(const struct dmt_voters *v)
 {
-	if (!waits_for_disks(v))
+	if (!dmt_voters_wait_for_disks(v))
 		return ~0ULL;
 	if (v->durable)
 		return v->durable;
@@ -83,7 +83,7 @@ __u64 dmt_voters_visible(const struct dmt_voters *v)
 
 int dmt_voters_stall(const struct dmt_voters *v)
 {
-	if (!waits_for_disks(v) || quorum_agrees(v, DMT_PRESENT, 0, true))
+	if (!dmt_voters_wait_for_disks(v) || quorum_agrees(v, DMT_PRESENT, 0, true))
 		return 0;
 	return quorum_agrees(v, DMT_PRESENT, 0, false) ? -EROFS : -EHOSTDOWN;
 }

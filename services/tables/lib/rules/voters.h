@@ -105,6 +105,8 @@ static inline unsigned int dmt_majority(unsigned int count)
 const struct dmt_voter *dmt_voters_find(const struct dmt_voters *v, __u32 node);
 /* Returns the number of keepers that have all of @flags. */
 unsigned int dmt_voters_count(const struct dmt_voters *v, unsigned int flags);
+/* Does a commit stay invisible until it is durable? */
+bool dmt_voters_wait_for_disks(const struct dmt_voters *v);
 /* Returns the position up to which readers may see the table. */
 __u64 dmt_voters_visible(const struct dmt_voters *v);
 /* Returns 0 if commits can become durable. -EROFS: disks fail; -EHOSTDOWN: keepers are missing. */
