@@ -209,7 +209,8 @@ vm_pack_tools() {
 }
 
 # KVM can hang or abort even though /dev/kvm exists. Use it only after a probe guest
-# has booted and exited. The result is cached until this machine reboots.
+# has booted and exited. Without the CPU's virtualization extensions, no stock kernel
+# boots, so there is no probe. The result is cached until this machine reboots.
 vm_find_accel() {
 	local memo answer='' boot
 	boot=$(cat /proc/sys/kernel/random/boot_id)
@@ -218,7 +219,7 @@ vm_find_accel() {
 	if [ -z "${answer:-}" ]; then
 		answer=no
 		# The subshell suppresses the shell's message about an abort.
-		if [ -r /dev/kvm ] && [ -w /dev/kvm ] &&
+		if [ -r /dev/kvm ] && [ -w /dev/kvm ] && grep -qwE 'vmx|svm' /proc/cpuinfo &&
 			(timeout -k 1 10 qemu-system-x86_64 -M pc,usb=off -accel kvm -cpu host -m 256 -nodefaults -no-user-config \
 				-display none -no-reboot -kernel "$vm_image" -initrd "$vm_initramfs" \
 				-append "panic=-1 reboot=t vm.probe"; exit) >/dev/null 2>&1; then
