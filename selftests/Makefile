@@ -63,6 +63,7 @@ programs: for-guests
 
 # QUICK=1 omits the sanitized programs, which only the other tiers run.
 test-programs: userspace
+	$(MAKE) $(J) -C lib
 	$(MAKE) $(J) $(PROGRAM_DIRS:%=programs-in-%)
 
 $(PROGRAM_DIRS:%=programs-in-%): programs-in-%:
@@ -302,7 +303,7 @@ bench-tables:
 	bench/tables
 
 clean:
-	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) ulib protocol/unit protocol/sim services/table/sim; do $(MAKE) -C $$dir clean; done
+	for dir in $(filter-out ../%,$(PROGRAM_DIRS)) lib ulib protocol/unit protocol/sim services/table/sim; do $(MAKE) -C $$dir clean; done
 
 help:
 	@cat <<'T'

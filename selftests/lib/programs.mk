@@ -19,6 +19,7 @@ DMRING_CACHE ?= /var/cache/dmring
 KSELFTEST ?= $(DMRING_CACHE)/linux-source-6.1/tools/testing/selftests
 PKG_CONFIG ?= pkg-config
 PROGS ?= $(basename $(wildcard *.c))
+LIBRIG := $(TOP)/selftests/lib/librig.a
 
 # Most tests take longer to compile than to run.
 CFLAGS ?= -O1 -g1
@@ -35,7 +36,7 @@ objects = $(patsubst $(TOP)/%.c,obj/%.o,$(wildcard $(addprefix $(TOP)/,$1)))
 
 all: $(PROGS)
 
-$(PROGS): %: %.o librig.a $(addprefix $(TOP)/,$(LIBRARIES) ulib/libdmring-core.a) \
+$(PROGS): %: %.o $(LIBRIG) $(addprefix $(TOP)/,$(LIBRARIES) ulib/libdmring-core.a) \
 		$(if $(SANITIZE),$(call objects,$(UNDER_TEST)))
 	$(QUIET_LD)$(CC) -pthread $(CFLAGS) $(SANITIZER) $(LDFLAGS) -o $@ $(filter %.o,$^) \
 		-Wl,--start-group $(filter %.a,$^) -Wl,--end-group $(LDLIBS)
@@ -56,12 +57,6 @@ obj/%.o: $(TOP)/%.c
 
 obj/ulib/error.o: override CPPFLAGS += -DDMRING_COMMIT='""'
 
-# The helpers are not sanitized, because programs with and without sanitizers share them.
-librig.a: override SANITIZE :=
-librig.a: $(call objects,$(addprefix selftests/lib/,rig-*.c fixture.c traffic.c))
-	$(RM) $@
-	$(QUIET_AR)$(AR) qcs $@ $^
-
 $(TOP)/%.a: FORCE
 	$(MAKE) -C $(@D) $(@F)
 
@@ -76,7 +71,7 @@ sanitize:
 	$(MAKE) clean
 
 clean:
-	$(RM) -r $(PROGS) $(OTHER_FILES) librig.a *.o *.d obj
+	$(RM) -r $(PROGS) $(OTHER_FILES) *.o *.d obj
 
 -include $(wildcard *.d) $(shell find obj -name '*.d' 2>/dev/null)
 

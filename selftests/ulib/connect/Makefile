@@ -32,8 +32,8 @@ LIBRARY := $(filter-out $(TOP)/ulib/python/% $(TOP)/ulib/go/% $(TOP)/ulib/node/%
 restarts-thread: restarts.c event-loop.c lag.c
 members-address: members.c calls.c event-loop.c failures.c forks.c drains.c headers.c jobs.c \
 	lag.c loopback.c mux.c replies.c streaming.c
-$(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) librig.a
+$(SANITIZED_PROGS): helpers.c helpers.h $(LIBRARY) $(LIBRIG)
 	$(QUIET_CC)$(CC) $(filter-out -MMD -MP,$(CPPFLAGS)) -DDMRING_COMMIT='""' -std=gnu2x -pthread -g1 \
-		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) librig.a $(LDLIBS)
+		-fsanitize=$(lastword $(subst -, ,$@)) -Wno-tsan -o $@ $(filter %.c,$^) $(LIBRIG) $(LDLIBS)
 
 all: $(if $(QUICK),,$(SANITIZED_PROGS))

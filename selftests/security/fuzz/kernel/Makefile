@@ -16,7 +16,7 @@ replay: $(INTERPRETER)
 fail-nth: cases.o snapshot.o $(INTERPRETER)
 
 # Only the link needs clang. The objects are not instrumented: the coverage is the module's.
-fuzzer: fuzzer.o mutate.o kcov.o $(INTERPRETER) librig.a $(TOP)/ulib/libdmring-core.a
+fuzzer: fuzzer.o mutate.o kcov.o $(INTERPRETER) $(LIBRIG) $(TOP)/ulib/libdmring-core.a
 	$(QUIET_LD)clang -fsanitize=fuzzer $(LDFLAGS) -o $@ $^ $(LDLIBS)
 
 # All enumerators, ioctls and flags
