@@ -13,6 +13,7 @@
 
 build_dependencies='pkg-config libmnl-dev libjson-c-dev libsodium-dev liburcu-dev libxxhash-dev
 	libsqlite3-dev libssl-dev libev-dev libglib2.0-dev zlib1g-dev'
+media=$work/media
 previous=$(<selftests/released-commit)	# the release from which the tests upgrade
 # /usr/lib/ccache has gcc, but cc only if ccache was configured after the compiler.
 ccache_settings='CC=gcc CCACHE_COMPILERCHECK=string:guest CCACHE_INODECACHE=1 CCACHE_MAXSIZE=200M
@@ -164,33 +165,21 @@ in_builder() {
 		"$cache/builder" "$@"
 }
 
-# fill_ccache MEDIA: with what the guests compile
-# shellcheck disable=SC2016 # for the inner shell
-fill_ccache() {
-	local home=$cache/builder/root
-	rm -rf "$home/dmring"
-	git clone -q "$1/dmring.git" "$home/dmring" && cp build/deb/dmring-dkms_*.deb "$home/dkms.deb" || return
-	# The package installs even if a build fails, so check that DKMS built for both kernels.
-	in_builder sh -c 'dpkg -i /root/dkms.deb && dkms status | grep -c installed | grep -x 2' || return
-	in_builder dpkg -P dmring-dkms || return
-	in_builder make -j"$(nproc)" -C /root/dmring \
-		KERNELDIR="/lib/modules/$(kernels_of_metapackage | tail -n 1)/build" || return
-	cp -a "$cache/builder/var/cache/ccache" "$1/"
-}
+copy_ccache() { cp -a "$cache/builder/var/cache/ccache" "$media/"; }
 
-# prebuild MEDIA PACKAGE: a DKMS archive of the module. Even with the ccache, a guest needs minutes for
+# prebuild PACKAGE: a DKMS archive of the module. Even with the ccache, a guest needs minutes for
 # a build, and reload.sh would have four. The stages "install" and "lifecycle" build in the guest.
 # shellcheck disable=SC2016 # for the inner shell
 prebuild() {
 	local home=$cache/builder/root
-	cp "$2" "$home/dkms.deb" || return
+	cp "$1" "$home/dkms.deb" || return
 	in_builder sh -ec 'dpkg --unpack /root/dkms.deb
 		version=$(basename /usr/src/dmring-* | cut -d - -f 2)
 		dkms build dmring/$version -k $0
 		dkms mktarball dmring/$version -k $0 --binaries-only --archive /root/dmring-$version.dkms.tar.gz
 		dkms remove dmring/$version --all
 		dpkg -P dmring-dkms' "$(cut -d ' ' -f 1 "$cache/stamp")" || return
-	mv "$home"/dmring-*.dkms.tar.gz "$1"
+	mv "$home"/dmring-*.dkms.tar.gz "$media"
 }
 
 # build_release COMMIT: a release does not change, so its packages are kept
@@ -201,33 +190,46 @@ build_release() {
 		mv "$tree/build/deb" "$cache/$1"
 }
 
-# add_previous MEDIA: the packages of the previous release, and a program that is built with them
+# add_previous: the packages of the previous release, and a program that is built with them
 add_previous() {
 	local tree=$work/previous deb
 	build_release "$previous" || return
-	install -D -t "$1/previous" "$cache/$previous"/{dmring,libdmring1}*.deb || return
+	install -D -t "$media/previous" "$cache/$previous"/{dmring,libdmring1}*.deb || return
 
 	for deb in "$cache/$previous"/libdmring{-dev,1-core}_*.deb; do
 		dpkg -x "$deb" "$tree" || return
 	done
-	cc -pthread -I"$tree/usr/include" -o "$1/ledger" selftests/ulib/connect/ledger.c "$tree"/usr/lib/*/libdmring.so.1
+	cc -pthread -I"$tree/usr/include" -o "$media/ledger" selftests/ulib/connect/ledger.c "$tree"/usr/lib/*/libdmring.so.1
 }
 
-# fill_media: the part of the second disk that depends on the product
+# fill_media: the part of the second disk that depends on the product, and that every stage needs
 fill_media() {
-	local media=$work/media
-	add_previous "$media" || return
-	install -D -t "$media/build/deb" build/deb/*.deb || return
-	git clone -q --bare . "$media/dmring.git" && fill_ccache "$media" || return
-	prebuild "$media" "$media"/previous/dmring-dkms_*.deb || return
-	prebuild "$media" build/deb/dmring-dkms_*.deb || return
+	install -D -t "$media/build/deb" build/deb/*.deb && git clone -q --bare . "$media/dmring.git" || return
+
+	# The package installs even if a build fails, so check that DKMS built for both kernels.
+	cp build/deb/dmring-dkms_*.deb "$cache/builder/root/dkms.deb" || return
+	in_builder sh -c 'dpkg -i /root/dkms.deb && dkms status | grep -c installed | grep -x 2' || return
+	in_builder dpkg -P dmring-dkms && copy_ccache || return
+
 	echo "$ccache_settings CCACHE_DIR=/media/test/ccache CCACHE_READONLY=1 CCACHE_NOSTATS=1" \
 		CCACHE_TEMPDIR=/tmp/ccache >"$media/environment"
 	echo "$(sed -n 's/^#define DMRING_VERSION.*"\(.*\)".*/\1/p' include/uapi/linux/dmring.h)$(tools/commit)" \
 		>"$media/version"
 }
 
+# The stage "lifecycle" installs the previous release, and builds from source.
+fill_media_for_lifecycle() {
+	local clone=$cache/builder/root/dmring
+	add_previous && rm -rf "$clone" && git clone -q "$media/dmring.git" "$clone" || return
+	in_builder make -j"$(nproc)" -C /root/dmring \
+		KERNELDIR="/lib/modules/$(kernels_of_metapackage | tail -n 1)/build" && copy_ccache
+}
+
+fill_media_for_reload() {
+	add_previous && prebuild "$media"/previous/dmring-dkms_*.deb && prebuild "$media"/build/deb/dmring-dkms_*.deb
+}
+
 pack_media() {
-	cp selftests/system/install/guest-* selftests/lib/{ktap,nap}.sh "$work/media/" && rm -f "$work/media.img" &&
-		mkfs.ext4 -q -d "$work/media" "$work/media.img" 1G
+	cp selftests/system/install/guest-* selftests/lib/{ktap,nap}.sh "$media/" && rm -f "$work/media.img" &&
+		mkfs.ext4 -q -d "$media" "$work/media.img" 1G
 }
