@@ -55,6 +55,9 @@ set-up:
 
 for-guests:
 	$(MAKE) $(J) -C $(TOP) all KERNELDIR=$(GUEST_KERNELDIR)
+	$(MAKE) test-tools
+
+test-tools:
 	$(MAKE) $(J) -C ../bench
 	$(MAKE) $(J) -C harness/wire
 
@@ -73,8 +76,12 @@ daemon-address daemon-thread: daemon-%:
 	$(MAKE) $(J) -C ../host SANITIZE=$*
 
 check:
-	$(call prepare,check)
+	$(call prepare,check,test-tools)
 	selftests/run-all --tier quick
+
+check-module:
+	$(call prepare,check-module)
+	selftests/run-all --tier module
 
 check-all:
 	$(call prepare,check-all)
@@ -83,7 +90,7 @@ check-all:
 # What .ci/run runs after "check"
 check-ci:
 	$(call prepare,check-all)
-	selftests/run-all --tier style --tier ci
+	selftests/run-all --tier module --tier style --tier ci
 
 check-style:
 	$(call prepare,check-all)
@@ -189,7 +196,7 @@ vm:
 KILLS ?= 100000
 MINUTES ?= 5
 soak-kills:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	$(loaded) -- selftests/net/storm.sh $(KILLS) $(SEED)
 	$(loaded) -- env DMRING_SCRIBBLE_MS=$$(($(MINUTES) * 60000)) selftests/kmod/fuzz-mmap
 	$(loaded) -- env DMRING_RACE_MS=$$(($(MINUTES) * 60000)) selftests/kmod/racers
@@ -211,11 +218,11 @@ chaos:
 	done
 
 soak-ringd:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	$(if $(KERNEL),VM_KERNEL=$(KERNEL)) selftests/services/ringd/three-guests.sh $(or $(RUNS),20) $(SEED)
 
 soak-loss:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	for hosts in 5 3; do
 		HOSTS=$$hosts VICTIMS=$$(seq $$hosts) LENGTH=90 \
 			LOSSES='2:in 2:out 2:both 10:in 10:out 10:both 30:in 30:out 30:both' \
@@ -224,21 +231,21 @@ soak-loss:
 	LENGTH=600 selftests/harness/native/run --load -- selftests/services/ringd/impaired.sh idle saturated
 
 soak-safe:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	$(loaded) -- selftests/net/view-changes.sh safe $(foreach run,$(shell seq $(or $(RUNS),100)),dies)
 
 soak-web:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	$(loaded) --icount -- selftests/services/ringapp/storm.sh 100000
 	FULL=1 selftests/services/ringapp/run 2 suite idle_pages large_bodies forced_reconnects relays
 
 soak-functions:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	selftests/harness/native/run -- selftests/services/functions/run failover $(or $(RUNS),20)
 	$(loaded) --icount --mem 8192 -- selftests/services/functions/run scale
 
 soak-tables:
-	$(call prepare,check,programs)
+	$(call prepare,check-module,programs)
 	selftests/services/table/power-cuts.sh $(or $(RUNS),20) $(SEED)
 
 fuzz:
@@ -319,8 +326,9 @@ help:
 	  make vm              a shell in a guest with the module loaded
 
 	Checks:
-	  make check           every component: the upper layers on dmring-host, the module in one guest
-	  make check-ci        the linters and the further suites that CI runs after "make check"
+	  make check           every component, on dmring-host
+	  make check-module    the module's short suites, in one guest
+	  make check-ci        what CI runs after "make check": the module, the linters and further suites
 	  make check-all       all tests on both platforms, and under ASan and TSan
 	  make check-style     the linters, the type checkers and the manual
 	  make check-debug     the module's tests on a kernel with KASAN, lockdep and kmemleak (LONG=1)
@@ -329,7 +337,7 @@ help:
 	  make check-kernels   the module on Linux 5.10, 6.1, 6.12 and the newest kernel (KERNEL=: on one)
 	  make check-compat    a rolling upgrade from the last release, and its programs with today's code
 	  make check-install   packages and README in guests with systemd: firewall, reboots, removal
-	  make check-fresh     demo and check in a minimal Debian 12; the native tests in Debian 13
+	  make check-fresh     demo, check and check-module in a minimal Debian 12; native tests in Debian 13
 	  make check-release   certifies one commit, in 2.5 hours; resumes where it stopped (PARTS=)
 
 	Long runs:
@@ -353,7 +361,8 @@ help:
 	  make bench-tables    table reads and commits beside etcd, natively; then their instructions, by table size
 	T
 
-.PHONY: prepared userspace set-up for-guests programs test-programs kmod-debug check check-all check-ci check-style check-kernels check-compat check-install \
+.PHONY: prepared userspace set-up for-guests test-tools programs test-programs kmod-debug \
+	check check-module check-all check-ci check-style check-kernels check-compat check-install \
 	daemon-address daemon-thread check-fresh check-release kmod-kcsan check-kcsan check-arm64 \
 	for-debug for-kcsan for-release for-arm64 for-install \
 	simulators sim-schedules sim-large sim-protocol sim-ringd sim-majority sim-aimed sim-mixed sim-impaired sim-tables \

@@ -24,7 +24,7 @@ class Job:
 def build(suites: list[Suite]) -> Job:
     daemons = [f"daemon-{name}" for platform, name in SANITIZERS.items()
                if any(suite.platform == platform for suite in suites)]
-    quick = ["QUICK=1"] if all(suite.tier == "quick" for suite in suites) else []
+    quick = ["QUICK=1"] if all(suite.tier in ("quick", "module") for suite in suites) else []
     script = (f"make -s -C selftests test-programs {' '.join(quick + daemons)}"
               " && echo ok 1 test programs")
     return Job(Suite("build", script, seconds=120), ["sh", "-c", script])
@@ -83,8 +83,8 @@ def shared_guest(name: str, turns: list[Suite], folder: Path) -> Job:
     job.command.append(str(listing))
     job.turns = turns
 
-    # The suites of the quick tier seldom use the second CPU.
-    if all(turn.tier == "quick" for turn in turns):
+    # The suites of this tier seldom use the second CPU.
+    if all(turn.tier == "module" for turn in turns):
         job.lanes = LANES_PER_CPU
     return job
 
@@ -103,15 +103,14 @@ def balance(suites: list[Suite], guests: int) -> list[list[Suite]]:
 
 def group_turns(turns: list[Suite], tiers: list[str]) -> list[list[Suite]]:
     """The suites of each shared guest"""
-    if tiers == ["quick"]:
-        return balance(turns, 1)
+    short = [suite for suite in turns if suite.tier == "module" and "full" not in tiers]
+    wide = [suite for suite in turns if cpus(suite) == 2 and suite not in short]
+    narrow = [suite for suite in turns if cpus(suite) == 1 and suite not in short]
 
-    wide = [suite for suite in turns if cpus(suite) == 2]
-    narrow = [suite for suite in turns if cpus(suite) == 1]
+    if "full" not in tiers:
+        return balance(wide, 1) + balance(narrow, 2) + balance(short, 1)
     if settings.ON_DEBUG:
         return balance(wide, 1) + balance(narrow, 1)
-    if "full" not in tiers:
-        return balance(wide, 1) + balance(narrow, 2)
     return balance(wide, 2) + balance(narrow, 4)
 
 

@@ -8,7 +8,7 @@ from pathlib import Path
 from . import settings
 from .settings import die
 
-TIERS = ["quick", "style", "ci", "full"]
+TIERS = ["quick", "module", "style", "ci", "full"]
 KINDS = ["turn", "guest", "boots", "side", "debug"]
 SANITIZERS = {"asan": "address", "tsan": "thread"}
 
