@@ -25,8 +25,12 @@ def build(suites: list[Suite]) -> Job:
     daemons = [f"daemon-{name}" for platform, name in SANITIZERS.items()
                if any(suite.platform == platform for suite in suites)]
     quick = ["QUICK=1"] if all(suite.tier in ("quick", "module") for suite in suites) else []
-    script = (f"make -s -C selftests test-programs {' '.join(quick + daemons)}"
-              " && echo ok 1 test programs")
+
+    # "make check" does not build the module. The targets for other kernels build their own.
+    needs_module = not settings.KERNEL and any(suite.platform == "module" for suite in suites)
+    goal = "programs" if needs_module else "test-programs"
+
+    script = f"make -s -C selftests {goal} {' '.join(quick + daemons)} && echo ok 1 test programs"
     return Job(Suite("build", script, seconds=120), ["sh", "-c", script])
 
 
@@ -107,10 +111,10 @@ def group_turns(turns: list[Suite], tiers: list[str]) -> list[list[Suite]]:
     wide = [suite for suite in turns if cpus(suite) == 2 and suite not in short]
     narrow = [suite for suite in turns if cpus(suite) == 1 and suite not in short]
 
+    if settings.ON_DEBUG:
+        return balance(wide + short, 1) + balance(narrow, 1)
     if "full" not in tiers:
         return balance(wide, 1) + balance(narrow, 2) + balance(short, 1)
-    if settings.ON_DEBUG:
-        return balance(wide, 1) + balance(narrow, 1)
     return balance(wide, 2) + balance(narrow, 4)
 
 
