@@ -6,7 +6,7 @@
 #
 #   $cache/base.img   Debian 12 with systemd, an older kernel 6.1 and a package mirror, but no dmring
 #   $cache/builder    the same tree plus the build dependencies
-#   $work/media.img   the packages, those of the previous release, a clone, the guest-* scripts and a ccache; read-only
+#   $work/media.img   the packages, a clone, the guest-* scripts, a ccache, and what later stages add; read-only
 #
 # An emulated compiler needs minutes for the module. So the guests use a ccache that this machine
 # fills in the builder, with the same compiler and paths.
@@ -202,7 +202,7 @@ add_previous() {
 	cc -pthread -I"$tree/usr/include" -o "$media/ledger" selftests/ulib/connect/ledger.c "$tree"/usr/lib/*/libdmring.so.1
 }
 
-# fill_media: the part of the second disk that depends on the product, and that every stage needs
+# fill_media: the part of the second disk that depends on the product. Later stages add to it.
 fill_media() {
 	install -D -t "$media/build/deb" build/deb/*.deb && git clone -q --bare . "$media/dmring.git" || return
 
