@@ -58,7 +58,7 @@ fi
 mkdir "$tmp/tree"
 must cp -r --parents .ci/run selftests/{run-all,harness/runner} "$tmp/tree"
 cd "$tmp/tree" || exit
-echo 'test-programs:' >selftests/Makefile
+echo 'programs test-programs:' >selftests/Makefile
 printf '%s\n' 'check: ; selftests/run-all --tier quick' 'check-ci: ; selftests/run-all --tier ci' >Makefile
 plan 8
 
@@ -91,7 +91,7 @@ table 'a | quick side 1 | | | echo ok 1' 'b | ci side 1 | | | echo ok 1'
 PLATFORM=tsan refused 0 '^4 passed, 0 failed, 0 skipped$' .ci/run
 verdict 'CI sums up both targets, whatever the environment selects'
 
-echo "test-programs: ; $tmp/hang" >selftests/Makefile
+echo "programs test-programs: ; $tmp/hang" >selftests/Makefile
 LIMIT=5 fails_with '^not ok 1 build: .*it hung' '^# did not run: a b$' -- selftests/run-all
 leaves_nothing
 verdict 'a build that hangs fails'

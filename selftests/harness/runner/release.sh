@@ -52,7 +52,7 @@ echo "$1" >>"$TMPDIR/ran"
 [ ! -e "$TMPDIR/$1.fail" ] || { echo "not ok 1 $1 is broken"; exit 1; }
 echo ok 1
 T
-	printf 'test-programs daemon-address:\n\t@:\n' >selftests/Makefile
+	printf 'programs test-programs daemon-address:\n\t@:\n' >selftests/Makefile
 	cat >selftests/suites <<'T'
 m | full turn 1 |             | | ./fake m | 1
 n | full turn 1 |             | | ./fake n | 1
