@@ -14,6 +14,7 @@ from pathlib import Path
 from up import LOCAL, Up, equal, fresh_directory, ktap, ready, sh, until, voters
 
 GROWTH_KIB = 4096
+SURVEY_GROWTH_KIB = 2048  # surveys keep about 3 MiB
 SLACK_KIB = 1536
 DAEMON = "dmring-host serve"
 REDIS = ("127.0.0.1", 6379)
@@ -106,7 +107,7 @@ def test_surveys_of_services():
 
     def has_grown():
         hosts[0].ctl("health", None)
-        return heap_kib(hosts[0], "ringd") > before + GROWTH_KIB
+        return heap_kib(hosts[0], "ringd") > before + SURVEY_GROWTH_KIB
 
     until(has_grown, "the growth of ringd")
     expect_return(hosts[0], "ringd", before)
