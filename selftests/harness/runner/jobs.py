@@ -105,17 +105,22 @@ def balance(suites: list[Suite], guests: int) -> list[list[Suite]]:
     return [group for group in groups if group]
 
 
+def balance_by_cpus(suites: list[Suite], wide: int, narrow: int) -> list[list[Suite]]:
+    """At most `wide` guests with two CPUs, and `narrow` guests with one"""
+    return (balance([suite for suite in suites if cpus(suite) == 2], wide) +
+            balance([suite for suite in suites if cpus(suite) == 1], narrow))
+
+
 def group_turns(turns: list[Suite], tiers: list[str]) -> list[list[Suite]]:
     """The suites of each shared guest"""
-    short = [suite for suite in turns if suite.tier == "module" and "full" not in tiers]
-    wide = [suite for suite in turns if cpus(suite) == 2 and suite not in short]
-    narrow = [suite for suite in turns if cpus(suite) == 1 and suite not in short]
-
     if settings.ON_DEBUG:
-        return balance(wide + short, 1) + balance(narrow, 1)
-    if "full" not in tiers:
-        return balance(wide, 1) + balance(narrow, 2) + balance(short, 1)
-    return balance(wide, 2) + balance(narrow, 4)
+        return balance_by_cpus(turns, wide=1, narrow=1)
+    if "full" in tiers:
+        return balance_by_cpus(turns, wide=2, narrow=4)
+
+    short = [suite for suite in turns if suite.tier == "module"]
+    others = [suite for suite in turns if suite.tier != "module"]
+    return balance_by_cpus(others, wide=1, narrow=2) + balance(short, 1)
 
 
 def plan(suites: list[Suite], tiers: list[str], named: bool, folder: Path) -> list[Job]:
