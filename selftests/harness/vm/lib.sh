@@ -57,7 +57,8 @@
 #
 # Variables in a guest: VM_ID, VM_OUT (the same path as on the host, shared by all
 # guests of the run), VM_CWD, and VM_BAD and VM_NOISE (patterns for the kernel log).
-# After vm_net_start, eth0 has the address 10.77.0.ID/24.
+# After vm_net_start, eth0 has the address 10.77.0.ID/24. PATH is the caller's, but
+# python3 is Debian's.
 
 # Return values of vm_wait other than COMMAND's own status
 # shellcheck disable=SC2034 # used by the scripts that source this file

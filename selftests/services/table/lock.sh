@@ -53,7 +53,7 @@ t_command() {
 
 about[guarded]="the writes of lock's command commit only under the lock, and nobody puts its key"
 t_guarded() {
-	local inherited python=(env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" /usr/bin/python3 -Bc)
+	local inherited python=(env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" python3 -Bc)
 	new_ring
 	hold
 	succeeds locked -- ringctl table lock v inner unconfined -- ringctl table put v n 1

@@ -9,7 +9,7 @@
 
 python_client() {	# HOST ROLE
 	member "$1" "$2" env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" \
-		/usr/bin/python3 -Bu "$here/python-client.py" "$2" "$tmp/stopped"
+		python3 -Bu "$here/python-client.py" "$2" "$tmp/stopped"
 }
 
 about[evicted]='the lock of an evicted holder passes on only after the fence time, and the holder learns why'
@@ -17,7 +17,7 @@ t_evicted() {
 	local id since
 	new_ring
 	keeper "$tmp/evicted.db" 'kept in'
-	spawn holder env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" /usr/bin/python3 -Buc \
+	spawn holder env LD_LIBRARY_PATH="$root/ulib" PYTHONPATH="$root/ulib/python" python3 -Buc \
 		'import dmring
 table = dmring.Table("v")
 with table.lock("L") as lock:

@@ -9,7 +9,7 @@ outsider=(setpriv --reuid 1000 --regid 1000 --clear-groups)
 
 open_with() {	# PYTHON-ARGUMENTS
 	LD_LIBRARY_PATH=$root/ulib PYTHONPATH=$root/ulib/python \
-		/usr/bin/python3 -c "import dmring; dmring.Table('v', $1).put('k', 'lost')"
+		python3 -c "import dmring; dmring.Table('v', $1).put('k', 'lost')"
 }
 
 # http_put: prints the response and its status
@@ -233,7 +233,7 @@ t_status() {
 	ringd_start 1
 	must until_true 60 attempt on 1 ringctl ring show w
 	for ring in v w; do
-		member 1 "claim$ring" "${outsider[@]}" /usr/bin/python3 -c "$CLAIM" "$root/ulib/libdmring.so" $ring
+		member 1 "claim$ring" "${outsider[@]}" python3 -c "$CLAIM" "$root/ulib/libdmring.so" $ring
 		expect_output "claim$ring" claimed
 	done
 
