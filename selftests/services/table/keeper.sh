@@ -38,6 +38,23 @@ t_clock() {
 	eventually 60 fails table get k
 }
 
+about[early_stop]='a keeper that is stopped just after its start stores all earlier commits'
+t_early_stop() {
+	local round
+	new_ring
+	keeper "$tmp/db" 'kept in'
+	for round in 1 2 3 4 5; do
+		spawn second ringctl table keep v "$tmp/$round.db"
+		expect_output second 'kept in'
+		kill_member STOP second
+		succeeds table put k "round-$round"
+		kill_member TERM second
+		kill_member CONT second
+		ended second
+		succeeds stored "$tmp/$round.db" "round-$round"
+	done
+}
+
 about[cow]='a keeper restores its table from a full disk that cannot overwrite in place'
 t_cow() {
 	small_disk "$tmp/disk" 4m

@@ -120,6 +120,16 @@ static int open_keeper(struct table_cmd *c)
 	return status;
 }
 
+/* Saves the host's record. Returns the version, -ETIMEDOUT without a table, or an error. */
+static __s64 follow_table(struct table_cmd *c, struct table_record *record)
+{
+	__s64 ret = dmring_table_wait(c->table, 0, 0);
+
+	if (ret >= 0 || ret == -ETIMEDOUT)
+		table_record_save(c, record, ret > 0);
+	return ret;
+}
+
 /* Logs why the table is unavailable, once that has lasted a while. */
 static int run_until_stopped(struct table_cmd *c, struct table_record *record)
 {
@@ -128,16 +138,17 @@ static int run_until_stopped(struct table_cmd *c, struct table_record *record)
 	__s64 ret;
 
 	do {
-		ret = dmring_table_wait(c->table, 0, 0);
+		ret = follow_table(c, record);
 		if (ret < 0 && ret != -ETIMEDOUT)
 			return table_failed(c, ret);
-		table_record_save(c, record, ret > 0);
 		waits = ret < 0 || dmring_table_writable(c->table) ? waits + 1 : 0;
 		if (waits > QUIET_WAITS && strncmp(logged, dmring_why(), sizeof(logged) - 1))
 			log_message(dmring_why(), c);
 		snprintf(logged, sizeof(logged), "%s", waits > QUIET_WAITS ? dmring_why() : "");
 	} while (!stop_poll(-1, 0, CLIENT_SLICE_MS));
-	if (ret > 0 && dmring_table_sync(c->table, LAST_SYNC_MS) < 0)
+
+	/* The table may have become available during the last wait. */
+	if (follow_table(c, record) > 0 && dmring_table_sync(c->table, LAST_SYNC_MS) < 0)
 		log_info("table %s: other hosts may have later changes: %s", c->name, dmring_why());
 	return STATUS_OK;
 }
