@@ -134,6 +134,22 @@ t_loss() {
 	done
 }
 
+about[uncompared]='a slow host does not count as recovered when only two hosts remain'
+t_uncompared() {
+	local h
+	start
+	load 3
+	succeeds wire set 3 both delay 100
+	expect_named 'has a round trip of'
+
+	unload
+	for h in ${healthy#1 }; do
+		power_off "$h"
+	done
+	expect_output ringd1 'host 3 may still be slow' 180
+	[[ $(log_of 1) != *'no longer slower'* ]] || bad 'host 3 counts as recovered'
+}
+
 about[kept]='a host with 2 % loss is named, and by default it stays in the ring'
 t_kept() {
 	start

@@ -348,7 +348,7 @@ static u64 interval(const struct meter *m)
 	u64 bytes = 2 * PING_BYTES * m->paths + TCP_PING_BYTES * tcp_pings_per_round(m);
 	u64 paced = min(pace(m, bytes), METER_SECOND);
 
-	if (m->paths < 2)
+	if (!meter_can_compare(m))
 		return METER_SECOND;
 	if (pings_fast(m))
 		return max(must_save_cpu(m) ? OVERLOAD_INTERVAL : FAST_INTERVAL, paced);
@@ -372,7 +372,7 @@ void meter_run(struct meter *m, u64 now)
 	announce(m, &was);
 
 	/* A single path has nothing to be compared with. */
-	if (m->paths > 1) {
+	if (meter_can_compare(m)) {
 		send_pings(m);
 		send_tcp_pings(m);
 		run_trains(m);

@@ -196,6 +196,12 @@ static inline u64 meter_margin(const struct meter *m)
 void meter_init(struct meter *m, const struct coordinator *c, const struct meter_ops *ops,
 		void *host);
 
+/* A host is impaired only in comparison with another, so the meter needs two paths. */
+static inline bool meter_can_compare(const struct meter *m)
+{
+	return m->paths > 1;
+}
+
 /* Call at @m->due, which it advances. The caller may postpone that time further. */
 void meter_run(struct meter *m, u64 now);
 

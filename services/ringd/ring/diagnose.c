@@ -322,8 +322,11 @@ static void log_impairment(const struct managed_ring *mr, struct known_host *k)
 	if (k->impairment.kind) {
 		describe_impairment(&h, &p);
 		log_ring(mr->name, "%s; %s", p.cause, p.hint);
-	} else if (!k->missing_since) {
+	} else if (!k->missing_since && meter_can_compare(&mr->meter)) {
 		log_ring(mr->name, "%s is no longer slower than the other hosts", h.label);
+	} else if (!k->missing_since) {
+		log_ring(mr->name, "%s may still be slow: a comparison needs three running hosts",
+			 h.label);
 	}
 }
 
