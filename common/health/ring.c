@@ -200,8 +200,8 @@ static void check_one_way(struct json_object *report, const struct subject *s,
 {
 	if (field_number(stats, "undelivered_recent"))
 		report_problem(report, s, DEGRADED,
-			       "this host's kernel log has the cause; \"ringctl service show\" lists the servers",
-			       "one-way requests that were dropped in the last 10 minutes: %llu",
+			       "the log of the kernel or of dmring-host has the cause; \"ringctl service show\" lists the servers",
+			       "one-way requests that were dropped in the last few minutes: %llu",
 			       field_number(stats, "undelivered_recent"));
 }
 
@@ -224,7 +224,7 @@ struct json_object *health_check_ring(struct json_object *report, struct json_ob
 		ask_ringd(report, &s, field_flag(shown, "coordinated"), show);
 	if (is_up && field_number(field(shown, "stats", json_type_object), "direct_down"))
 		report_notice(report, name,
-			      "requests to some hosts go round the ring, because their direct links fail; the kernel log has the cause");
+			      "requests to some hosts go round the ring, because their direct links fail; the log of the kernel or of dmring-host has the cause");
 	if (!is_up && report_health(s.ring) != UNAVAILABLE)
 		report_problem(report, &s, UNAVAILABLE, "check that host, and the path to it",
 			       "the ring is %s%s%s",

@@ -95,14 +95,15 @@ static void report_failures(const struct service_check *c, const struct subject 
 static void report_waiting_jobs(const struct service_check *c, const struct subject *about,
 				const struct service_facts *s)
 {
+	__u64 count = field_number(s->calls, "jobs_waiting");
 	char hint[ERRMSG_SIZE], hosts[JOBS_TEXT_SIZE];
 
 	snprintf(hint, sizeof(hint),
 		 "start a worker; if the service is retired, run \"ringctl service purge %s %s\" there",
 		 field_text(c->ring, "name"), s->name);
 	report_problem(c->report, about, DEGRADED, hint,
-		       "service \"%s\" has no worker, and %llu jobs wait on %s", s->name,
-		       field_number(s->calls, "jobs_waiting"),
+		       "service \"%s\" has no worker, and %llu %s on %s", s->name, count,
+		       count == 1 ? "job waits" : "jobs wait",
 		       jobs_name_hosts(c->ring, c->survey, s->name, hosts));
 }
 
@@ -138,7 +139,7 @@ static void report_lost_jobs(struct service_check *c, const struct subject *abou
 	if (count && ++c->lost_jobs <= PROBLEMS_MAX)
 		report_problem(c->report, about, DEGRADED,
 			       "check their work, and the logs of the workers; idempotent jobs are repeated",
-			       "service \"%s\" has %llu job%s with an unknown outcome in the last 10 minutes: a worker has ended or was cut off",
+			       "service \"%s\" has %llu job%s with an unknown outcome in the last few minutes: a worker has ended or was cut off",
 			       about->name, count, count == 1 ? "" : "s");
 }
 

@@ -140,7 +140,7 @@ int area_declare(void *start, size_t bytes)
 const char *area_shortage(int err)
 {
 	if (err == -EMFILE)
-		return "dmring-host has too few file descriptors; raise ulimit -n or LimitNOFILE=";
+		return "dmring-host has too few file descriptors; raise ulimit -Hn or LimitNOFILE=";
 	if (current->mm && current->mm->is_at_limit)
 		return "over the user's memory limit; raise --user-memory of dmring-host";
 	return "the host is out of memory";

@@ -141,7 +141,7 @@ def test_one_way_errors_and_health():
 
     ringctl("send news service s <<E\njob\nE", None)
     has(ringctl("health news || echo status $?"), "status 1",
-        "one-way requests that were dropped in the last 10 minutes: 1")
+        "one-way requests that were dropped in the last few minutes: 1")
 
 
 @in_loop
