@@ -9,7 +9,7 @@ import rig
 from resp import CLOSED, encode
 from ktap import TIMEOUT, equal
 from relays import EVENTS, Server, event_stream, is_reset, websocket
-from services import OK, is_cut_off, raw
+from services import OK, is_cut_off
 
 PREFACE = b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"
 # It has no signal handler. It begins a response that only a close can end.
@@ -73,11 +73,19 @@ def test_gateway_exits_during_a_body_without_framing(w):
     """nginx speaks HTTP/1.0 to its upstream servers by default."""
     for signal in ("TERM", "KILL"):
         gateway = w.guests[0].gateway("fleet open grace 0.2")
-        path = raw(OK + b"\r\nbegun", "never")
-        old, (sock, _) = gateway.send(f"GET {path} HTTP/1.0\r\n\r\n".encode()), websocket(gateway)
+        script = w.app.script(signal, OK + b"\r\nbegun")
+        old = gateway.send(f"GET /fleet/shop/script/{signal} HTTP/1.0\r\n\r\n".encode())
+        sock, reader = websocket(gateway)
         receive(old, b"begun")
+
+        # The sidecar notices the gateway's death only once a relay carries the response.
+        script.put(b"relayed")
+        sock.sendall(b"echo")
+        equal((receive(old, b"relayed"), reader.read(4)), (b"relayed", b"echo"))
+
         gateway.process.signal(signal)
         equal((is_reset(old), is_reset(sock)), (True, True))
+        script.put(None)
 
 
 def test_program_dies_of_the_signal(w):
