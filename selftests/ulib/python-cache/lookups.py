@@ -36,6 +36,9 @@ GREENLETS = """
     started, values = gevent.queue.Queue(), gevent.queue.Queue()
     early = [gevent.spawn(cache.get, "k") for _ in range(20)]
     started.get()
+    with gevent.Timeout(60):
+        while cache.stats.hits < 19:    # the others may still sleep until the cache is connected
+            gevent.sleep(0.001)
     gevent.wait([gevent.spawn(cache.invalidate, key) for key in "abck"])
     values.put("old")
     values.put("new")
