@@ -371,7 +371,6 @@ void meter_run(struct meter *m, u64 now)
 	findings_update(m, verdict_bottleneck(m));
 	announce(m, &was);
 
-	/* A single path has nothing to be compared with. */
 	if (meter_can_compare(m)) {
 		send_pings(m);
 		send_tcp_pings(m);
