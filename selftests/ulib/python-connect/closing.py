@@ -96,9 +96,13 @@ def test_a_timeout_leaves_the_block_on_time():
 
 
 def test_a_signal_ends_the_wait():
+    # Python restores the default action while it exits, unless the signal is ignored.
     process = start("import signal\n"
-                    "signal.signal(signal.SIGUSR1,\n"
-                    "              lambda *_: not ring._connection.pointer and sys.exit(7))\n"
+                    "def leave(*_):\n"
+                    "    if not ring._connection.pointer:\n"
+                    "        signal.signal(signal.SIGUSR1, signal.SIG_IGN)\n"
+                    "        sys.exit(7)\n"
+                    "signal.signal(signal.SIGUSR1, leave)\n"
                     'with dmring.connect("news", close_timeout=None) as ring: send(ring)')
     with daemon.stopped():
         let_send(process)
