@@ -72,7 +72,7 @@ extern const char *const service_error_names[SERVICE_ERRORS];
  * @pending: calls that have begun and not ended. This and the following are gauges.
  * @backlog: requests that wait for a free server, in the queue of the caller's or the server's host
  * @jobs_waiting: jobs that have been accepted and have not ended, including the running ones
- * @jobs_unknown_recent: the @jobs_unknown of the last 5 to 10 minutes
+ * @jobs_unknown_recent: the @jobs_unknown of the last 5 to 9 minutes
  * @jobs_held: the jobs of any host that this host's workers have
  * @recent_calls: the calls and jobs that have ended in the last 3 to 6 s
  * @recent_failures: those of them that have not succeeded

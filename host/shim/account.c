@@ -108,7 +108,7 @@ static bool charge_descriptor(struct mem_cgroup *account, size_t spare)
 	if (!account)
 		return true;
 	if (!may_have_descriptor(account, spare)) {
-		net_info_ratelimited("user %u has its share of the %zu descriptors; raise the daemon's limit (ulimit -n)",
+		net_info_ratelimited("user %u has its share of the %zu descriptors; raise the daemon's limit (ulimit -Hn)",
 				     account->uid, descriptors_max);
 		return false;
 	}

@@ -71,7 +71,7 @@ static int connect_error(const char *name, int err)
 
 	if (err == -EUSERS)
 		return dmring_fail(err,
-				   "cannot connect to dmring-host at %s: this user has too many connections to it; raise its limit of file descriptors (ulimit -n, LimitNOFILE=) or its --user-memory",
+				   "cannot connect to dmring-host at %s: this user has too many connections to it; raise its limit of file descriptors (ulimit -Hn, LimitNOFILE=) or its --user-memory",
 				   name);
 
 	if (err == -ENOENT || err == -ECONNREFUSED) {
