@@ -50,7 +50,8 @@ static void start_services(void)
 		tables = conf;
 	}
 	if (!access(tables, F_OK))
-		start_child((char *[]){ "ringctl-table", "table", "up", tables, NULL }, false);
+		start_child((char *[]){ "ringctl-table", "table", "up", tables, "temporary", NULL },
+			    false);
 
 	if (write(READY_FD, "", 1) != 1 || close(READY_FD))
 		exit(STATUS_FAILED);

@@ -124,13 +124,26 @@ t_production() {
 	succeeds is_clean
 }
 
-about[own_keepers]="keepers that a user starts beside the cluster's restore their table in the next cluster"
+about[own_keepers]="a user's keepers replace the cluster's, and restore their table in the next cluster"
 t_own_keepers() {
 	local script='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/$n.db 2>$0/$n.log & all="$all $!"; done
 		for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/$n.log; do sleep 0.05; done"; done
 		ringctl table "$@" timeout 60; kill $all; wait; rm $0/?.log'
 	succeeds "$host" cluster 3 -- sh -c "$script" "$tmp" put config k stored
 	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$script" "$tmp" get config k
+}
+
+about[own_keepers_stop]="after a user's keepers have stopped in turn, no other keeper takes writes that their files would lack"
+t_own_keepers_stop() {
+	local start='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/turn$n.db 2>$0/turn$n.log & set -- "$@" $!; done
+		for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/turn$n.log; do sleep 0.05; done"; done'
+	refused 0 '^refused$' "$host" cluster 3 -- sh -c "$start"'
+		ringctl table put config k stored timeout 60
+		kill $3; wait $3; kill $2; wait $2
+		ringctl table put config late lost timeout 1 || echo refused
+		kill $1; wait; rm $0/turn?.log' "$tmp"
+	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$start"'
+		ringctl table get config k timeout 60; kill "$@"; wait' "$tmp"
 }
 
 about[tmpdir]='a TMPDIR that is long, unsafe or has a space does no harm'

@@ -57,6 +57,7 @@ extern "C" {
 #define DMRING_TABLE_MERGE	0x100U	/* watches may get DMRING_TABLE_EV_MERGED */
 #define DMRING_TABLE_LOCAL_READS 0x200U	/* reads never wait, and may lag; STALE_OK implies this */
 #define DMRING_TABLE_MEMORY	0x1000U	/* without keepers, create a table that can lose commits */
+#define DMRING_TABLE_TEMPORARY	0x2000U	/* keeper: end once this host has another keeper */
 
 /* Flag of a put: delete the entry when this handle is closed, dies or becomes stale */
 #define DMRING_TABLE_LEASE	0x1U

@@ -46,6 +46,8 @@ static int status_of(const struct table_cmd *c, int ret)
 		return TABLE_NO_HISTORY;
 	case ENOLCK:
 		return TABLE_LOCK_LOST;
+	case EALREADY:
+		return c->temporary ? TABLE_REPLACED : STATUS_FAILED;
 	case EHOSTDOWN:
 	case ENOLINK:
 	case ENOTCONN:

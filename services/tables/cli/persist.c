@@ -109,7 +109,8 @@ static int open_keeper(struct table_cmd *c)
 		.size = sizeof(opts), .file = c->file, .log = log_message, .log_arg = c,
 		.flags = DMRING_TABLE_CREATE | DMRING_TABLE_NOWAIT |
 			 (c->local_reads ? DMRING_TABLE_LOCAL_READS : 0) |
-			 (c->nosync ? DMRING_TABLE_NOSYNC : 0),
+			 (c->nosync ? DMRING_TABLE_NOSYNC : 0) |
+			 (c->temporary ? DMRING_TABLE_TEMPORARY : 0),
 		.wait_ms = table_timeout_ms(c) ?: 1, .keepers = c->keepers,
 	};
 	int ret, status = table_file_is_sqlite(c->file) ? prepare_migration(c, &old, &opts) : 0;
@@ -148,7 +149,10 @@ static int run_until_stopped(struct table_cmd *c, struct table_record *record)
 	} while (!stop_poll(-1, 0, CLIENT_SLICE_MS));
 
 	/* The table may have become available during the last wait. */
-	if (follow_table(c, record) > 0 && dmring_table_sync(c->table, LAST_SYNC_MS) < 0)
+	ret = follow_table(c, record);
+	if (ret < 0 && ret != -ETIMEDOUT)
+		return table_failed(c, ret);
+	if (ret > 0 && dmring_table_sync(c->table, LAST_SYNC_MS) < 0)
 		log_info("table %s: other hosts may have later changes: %s", c->name, dmring_why());
 	return STATUS_OK;
 }

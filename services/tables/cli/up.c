@@ -21,25 +21,27 @@
 #define BACKOFF_MIN_S	0.25
 #define BACKOFF_MAX_S	8
 
-/* @table is NULL once the keeper has been told to stop. */
+/* @table is NULL once the keeper has been told to stop. One that @is_replaced is not restarted. */
 struct keeper {
 	struct keeper *next;
 	const struct conf_table *table;
 	struct spawn_child child;
+	bool is_replaced;
 };
 
 /* One keeper for each table of @conf */
 struct keepers {
 	struct conf conf;
 	struct keeper *first;
+	bool temporary;
 };
 
-static int run_keeper(const struct conf_table *table)
+static int run_keeper(const struct conf_table *table, bool temporary)
 {
 	struct table_cmd c = {
 		.name = table->name, .file = table->file, .timeout = table->wait,
 		.keepers = table->keepers, .nosync = table->nosync,
-		.local_reads = table->local_reads,
+		.local_reads = table->local_reads, .temporary = temporary,
 	};
 	int status = table_keep(&c);
 
@@ -47,16 +49,19 @@ static int run_keeper(const struct conf_table *table)
 	return status;
 }
 
-static void restart_if_due(struct keeper *k)
+static void restart_if_due(struct keeper *k, bool temporary)
 {
+	int result = 0;
 	pid_t pid;
 
-	spawn_child_reap(&k->child, NULL);
-	if (k->child.pid || spawn_child_delay(&k->child))
+	if (spawn_child_reap(&k->child, &result))
+		k->is_replaced = WIFEXITED(result) && WEXITSTATUS(result) == TABLE_REPLACED;
+	if (k->child.pid || k->is_replaced || spawn_child_delay(&k->child))
 		return;
+
 	pid = spawn_fork(SIGTERM);
 	if (!pid)
-		_exit(run_keeper(k->table));
+		_exit(run_keeper(k->table, temporary));
 	if (pid < 0)
 		log_err("cannot start the keeper of table %s: %m", k->table->name);
 	spawn_child_started(&k->child, pid);
@@ -148,7 +153,7 @@ static void supervise(struct keepers *all, const char *path, const sigset_t *han
 		    load(all, path))
 			log_info("cannot reload %s; keeping the current keepers", path);
 		for (k = all->first; k; k = k->next)
-			restart_if_due(k);
+			restart_if_due(k, all->temporary);
 	} while ((all->first || sd_notify_is_service()) && !stop_poll(-1, 0, POLL_MS));
 }
 
@@ -179,9 +184,9 @@ static int check_files(const struct conf *f)
 	return STATUS_OK;
 }
 
-int table_up(const char *path, bool strict)
+int table_up(const char *path, const struct table_up_options *o)
 {
-	struct keepers all = { 0 };
+	struct keepers all = { .temporary = o->temporary };
 	sigset_t hangup;
 	int status;
 
@@ -191,7 +196,7 @@ int table_up(const char *path, bool strict)
 	status = load(&all, path);
 	if (status)
 		return status;
-	if (strict && check_files(&all.conf)) {
+	if (o->strict && check_files(&all.conf)) {
 		apply(&all, &(struct conf){ 0 });
 		return STATUS_FAILED;
 	}

@@ -309,18 +309,20 @@ static int keep(struct args *w)
 }
 
 static const struct arg_spec up_options[] = {
-	ARG("strict", args_set_true, 0,
+	ARG("strict", args_set_true, offsetof(struct table_up_options, strict),
 	    .help = "fail at the start if a file holds anything but its table"),
+	ARG("temporary", args_set_true, offsetof(struct table_up_options, temporary),
+	    .help = "end a keeper when this host has another one for its table"),
 	{ }
 };
 
 static int up(struct args *w)
 {
-	bool strict = false;
+	struct table_up_options o = { 0 };
 	const char *path;
 
 	return args_require(w, &path, "the name of the configuration file is missing") ?:
-	       args_parse(w, up_options, &strict) ?: table_up(path, strict);
+	       args_parse(w, up_options, &o) ?: table_up(path, &o);
 }
 
 const struct verb table_verbs[] = {

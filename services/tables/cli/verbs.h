@@ -22,6 +22,7 @@ enum table_status {
 	TABLE_OUTCOME_UNKNOWN,
 	TABLE_NO_HISTORY,
 	TABLE_LOCK_LOST,
+	TABLE_REPLACED,		/* only from a temporary keeper to "table up" */
 };
 
 /**
@@ -45,6 +46,7 @@ enum table_status {
  * @all: option of del and import
  * @unconfined: option of lock
  * @nosync: option of keep
+ * @temporary: the keeper ends when its host has another one
  * @local_reads: option of keep and hold
  * @table: set once the table is open; closed when the command ends
  */
@@ -69,6 +71,7 @@ struct table_cmd {
 	bool force;
 	bool unconfined;
 	bool nosync;
+	bool temporary;
 	bool local_reads;
 	struct dmring_table *table;
 };
@@ -156,8 +159,15 @@ int table_lock(struct table_cmd *c);
 /* persist.c */
 int table_keep(struct table_cmd *c);
 
-/* up.c: runs the keepers of the file @path until it is stopped or none is left. */
-int table_up(const char *path, bool strict);
+/* up.c */
+
+struct table_up_options {
+	bool strict;
+	bool temporary;
+};
+
+/* Runs the keepers of the file @path until it is stopped or none is left. */
+int table_up(const char *path, const struct table_up_options *o);
 
 /*
  * changes.c: ringctl table: lists of changes, and committing them

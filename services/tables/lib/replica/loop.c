@@ -50,6 +50,7 @@ static void configure(struct dmt_replica *r, const struct dmring_table_opts *o)
 		   (o->flags & DMRING_TABLE_NOSYNC ? DMT_UNSYNCED : 0);
 	r->waits = o->flags & DMRING_TABLE_NOWAIT;
 	r->expects_keeper = o->flags & DMRING_TABLE_CREATE && !(r->flags & DMT_KEEPS);
+	r->is_temporary = o->flags & DMRING_TABLE_TEMPORARY;
 	r->keepers = o->keepers;
 	if (o->file)
 		r->patience_ms = o->wait_ms ?: -1;

@@ -36,6 +36,17 @@ static void go_live(struct dmt_replica *r)
 	r->listed = r->state.version;
 }
 
+/*
+ * A host's vote belongs to its oldest keeper, so the file of a later keeper would look old once the
+ * vote had passed it. A temporary keeper therefore ends before it applies anything further.
+ */
+static void end_if_replaced(struct dmt_replica *r)
+{
+	if (r->is_temporary && dmt_state_has_other_keeper(&r->state, r->link->node, r->session))
+		dmt_replica_reset(r, DMT_LOST, -EALREADY,
+				  "another keeper on this host has replaced the temporary one");
+}
+
 /* ---- input of the state machine, applied at once or in the replay ---- */
 
 /*
@@ -116,6 +127,12 @@ static void apply_stored(struct dmt_replica *r, const struct dmt_msg *m)
 		out_of_memory(r);
 }
 
+static void apply_ready(struct dmt_replica *r, const struct dmt_msg *m)
+{
+	dmt_state_ready(&r->state, m);
+	end_if_replaced(r);
+}
+
 static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 {
 	if (m->type == DMT_TXN || m->type == DMT_PART)
@@ -125,7 +142,7 @@ static void apply_message(struct dmt_replica *r, const struct dmt_msg *m)
 	else if (m->type == DMT_GONE)
 		check_result(r, dmt_state_gone(&r->state, m));
 	else if (m->type == DMT_READY)
-		dmt_state_ready(&r->state, m);
+		apply_ready(r, m);
 	else
 		apply_stored(r, m);
 }
@@ -237,6 +254,8 @@ static void take_piece(struct dmt_replica *r, const struct dmt_msg *m)
 		out_of_memory(r);
 	else if (ret < 0)
 		dmt_attempt_restart(r);
+	else if (ret > 0)
+		end_if_replaced(r);
 }
 
 static void start_table(struct dmt_replica *r)

@@ -97,6 +97,7 @@ struct dmt_round {
  * struct dmt_replica - the state of a replica; times are in ns
  * @flags: DMT_CREATES, DMT_KEEPS and DMT_UNSYNCED
  * @expects_keeper: it does not create the table, but waits if the ring has keepers for it
+ * @is_temporary: it is a keeper that ends when its host has another one
  * @waits: if no table exists, keep looking instead of failing with -ESRCH
  * @patience_ms: how long a keeper waits for the other keepers; negative for no limit
  * @keepers: the number of hosts that have a keeper; 0 for all
@@ -131,6 +132,7 @@ struct dmt_replica {
 	struct dmt_link *link;
 	__u32 flags;
 	bool expects_keeper;
+	bool is_temporary;
 	bool waits;
 	int patience_ms;
 	size_t keepers;

@@ -57,6 +57,18 @@ static const struct dmt_member *first_keeper_on(const struct dmt_state *s, __u32
 	return NULL;
 }
 
+bool dmt_state_has_other_keeper(const struct dmt_state *s, __u32 node, __u64 session)
+{
+	struct dmt_member *m;
+
+	cds_list_for_each_entry(m, &s->members, list) {
+		if (m->flags & DMT_DISK && dmt_member_is_donor(m) && m->node == node &&
+		    m->session != session)
+			return true;
+	}
+	return false;
+}
+
 /* Updates in @s->voters which keepers are running, from the list of sessions. */
 static void find_keepers(struct dmt_state *s)
 {

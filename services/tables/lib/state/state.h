@@ -129,6 +129,8 @@ void dmt_parts_put(struct dmt_parts *parts);
 
 /* sessions.c */
 struct dmt_member *dmt_state_member(const struct dmt_state *s, __u64 session);
+/* Returns true if a keeper on @node has the table, and its session is not @session. */
+bool dmt_state_has_other_keeper(const struct dmt_state *s, __u32 node, __u64 session);
 /* Returns true if @m can give a copy of the table. */
 bool dmt_member_is_donor(const struct dmt_member *m);
 /* Returns the session that must send a copy in answer to @join, or 0 for none. */
