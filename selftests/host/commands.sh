@@ -146,6 +146,19 @@ t_own_keepers_stop() {
 		ringctl table get config k timeout 60; kill "$@"; wait' "$tmp"
 }
 
+about[own_keeper_restart]="a host's restart does not bring back the table of the keeper that was replaced"
+t_own_keeper_restart() {
+	refused 0 '^stored$' "$host" cluster 1 -- sh -c 'ringctl table put config k old timeout 60
+		ringctl table keep config $0/restart.db 2>$0/restart.log &
+		timeout 60 sh -c "until grep -qs kept $0/restart.log; do sleep 0.05; done"
+		ringctl table put config k stored timeout 60; kill $!; wait
+		timeout 60 sh -c "until [ -e $DMRING_RUN_DIR/config.db.replaced ]; do sleep 0.05; done"
+		dmring-host kill 1; dmring-host start 1
+		ringctl table put config k late timeout 2 && exit 1
+		ringctl table keep config $0/restart.db &
+		ringctl table get config k timeout 60; kill $!; wait' "$tmp"
+}
+
 about[tmpdir]='a TMPDIR that is long, unsafe or has a space does no harm'
 t_tmpdir() {
 	local name

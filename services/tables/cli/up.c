@@ -7,7 +7,9 @@
  * SIGHUP reads the file again. Keepers whose line has not changed keep running.
  */
 #include <errno.h>
+#include <stdio.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -20,13 +22,13 @@
 #define POLL_MS		250
 #define BACKOFF_MIN_S	0.25
 #define BACKOFF_MAX_S	8
+#define REPLACED_FILE	"%s.replaced"
 
-/* @table is NULL once the keeper has been told to stop. One that @is_replaced is not restarted. */
+/* @table is NULL once the keeper has been told to stop. */
 struct keeper {
 	struct keeper *next;
 	const struct conf_table *table;
 	struct spawn_child child;
-	bool is_replaced;
 };
 
 /* One keeper for each table of @conf */
@@ -35,6 +37,23 @@ struct keepers {
 	struct keeper *first;
 	bool temporary;
 };
+
+/* The file of a replaced keeper lacks the later commits, so no restart may offer it again. */
+static int mark_replaced(const struct conf_table *table)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), REPLACED_FILE, table->file);
+	return mknod(path, S_IFREG | 0600, 0) ? log_err("cannot create %s: %m", path) : STATUS_OK;
+}
+
+static bool is_replaced(const struct conf_table *table)
+{
+	char path[PATH_MAX];
+
+	snprintf(path, sizeof(path), REPLACED_FILE, table->file);
+	return !access(path, F_OK);
+}
 
 static int run_keeper(const struct conf_table *table, bool temporary)
 {
@@ -45,18 +64,18 @@ static int run_keeper(const struct conf_table *table, bool temporary)
 	};
 	int status = table_keep(&c);
 
+	if (status == TABLE_REPLACED)
+		status = mark_replaced(table);
 	log_queue_close();
 	return status;
 }
 
 static void restart_if_due(struct keeper *k, bool temporary)
 {
-	int result = 0;
 	pid_t pid;
 
-	if (spawn_child_reap(&k->child, &result))
-		k->is_replaced = WIFEXITED(result) && WEXITSTATUS(result) == TABLE_REPLACED;
-	if (k->child.pid || k->is_replaced || spawn_child_delay(&k->child))
+	spawn_child_reap(&k->child, NULL);
+	if (k->child.pid || spawn_child_delay(&k->child) || (temporary && is_replaced(k->table)))
 		return;
 
 	pid = spawn_fork(SIGTERM);

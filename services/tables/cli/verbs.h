@@ -22,7 +22,7 @@ enum table_status {
 	TABLE_OUTCOME_UNKNOWN,
 	TABLE_NO_HISTORY,
 	TABLE_LOCK_LOST,
-	TABLE_REPLACED,		/* only from a temporary keeper to "table up" */
+	TABLE_REPLACED,		/* of a temporary keeper; no process exits with it */
 };
 
 /**
