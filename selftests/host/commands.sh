@@ -124,26 +124,28 @@ t_production() {
 	succeeds is_clean
 }
 
+# The start of a script for "cluster 3". Host N gets the keeper $pidN, with its files in the folder $0.
+start_keepers='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/$n.db 2>$0/$n.log & eval "pid$n=$!"; done
+	for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/$n.log; do sleep 0.05; done"; done'
+
 about[own_keepers]="a user's keepers replace the cluster's, and restore their table in the next cluster"
 t_own_keepers() {
-	local script='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/$n.db 2>$0/$n.log & all="$all $!"; done
-		for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/$n.log; do sleep 0.05; done"; done
-		ringctl table "$@" timeout 60; kill $all; wait; rm $0/?.log'
+	local script=$start_keepers'
+		ringctl table "$@" timeout 60; kill $pid1 $pid2 $pid3; wait; rm $0/?.log'
 	succeeds "$host" cluster 3 -- sh -c "$script" "$tmp" put config k stored
 	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$script" "$tmp" get config k
 }
 
 about[own_keepers_stop]="after a user's keepers have stopped in turn, no other keeper takes writes that their files would lack"
 t_own_keepers_stop() {
-	local start='for n in 1 2 3; do dmring-host on $n ringctl table keep config $0/turn$n.db 2>$0/turn$n.log & set -- "$@" $!; done
-		for n in 1 2 3; do timeout 60 sh -c "until grep -qs kept $0/turn$n.log; do sleep 0.05; done"; done'
-	refused 0 '^refused$' "$host" cluster 3 -- sh -c "$start"'
+	mkdir "$tmp/turn"
+	refused 0 '^refused$' "$host" cluster 3 -- sh -c "$start_keepers"'
 		ringctl table put config k stored timeout 60
-		kill $3; wait $3; kill $2; wait $2
+		kill $pid3; wait $pid3; kill $pid2; wait $pid2
 		ringctl table put config late lost timeout 1 || echo refused
-		kill $1; wait; rm $0/turn?.log' "$tmp"
-	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$start"'
-		ringctl table get config k timeout 60; kill "$@"; wait' "$tmp"
+		kill $pid1; wait; rm $0/?.log' "$tmp/turn"
+	refused 0 '^stored$' "$host" cluster 3 -- sh -c "$start_keepers"'
+		ringctl table get config k timeout 60; kill $pid1 $pid2 $pid3; wait' "$tmp/turn"
 }
 
 about[own_keeper_restart]="a host's restart does not bring back the table of the keeper that was replaced"
